@@ -24,14 +24,14 @@ const (
 
 // guests records the guest's rights and tokens over time.
 type guests struct {
-	person string       // ID
-	token  atomic.Int64 // the number of the current token, 0 before the first
+	person       string       // ID
+	currentToken atomic.Int64 // its number, 0 before the first
 
-	mu       sync.Mutex
-	ends     map[int64]int64  // expiry by token, Unix ms
-	revoked  map[int64]uint64 // by token: the newest rev when it was revoked
-	unshared []unsharedSpan
-	acked    map[string]bool // titles
+	mu           sync.Mutex
+	expiryMillis map[int64]int64  // by token, in Unix time
+	revokedAtRev map[int64]uint64 // by token: the newest rev when it was revoked
+	unshared     []unsharedSpan
+	acked        map[string]bool // titles
 }
 
 // unsharedSpan is a range of revs in which the list was not shared with the guest.
@@ -41,12 +41,14 @@ type unsharedSpan struct{ after, upTo uint64 }
 func (w *world) createAccounts() {
 	w.signIn("n1", owner)
 	w.guests = guests{
-		person: w.signIn("n1", guest),
-		ends:   map[int64]int64{}, revoked: map[int64]uint64{}, acked: map[string]bool{},
+		person:       w.signIn("n1", guest),
+		expiryMillis: map[int64]int64{}, revokedAtRev: map[int64]uint64{}, acked: map[string]bool{},
 	}
 }
 
-// runGuest lets the guest write until the story ends, while the guest's tokens and right are granted and withdrawn.
+// runGuest runs a second user, the guest, until the story ends. Two writers keep adding to a list of the owner, while
+// the guest's tokens and right to write come and go. It records when each ended, so that checkGuest can find a write
+// that was accepted too late.
 func (w *world) runGuest() {
 	var writers sync.WaitGroup
 	defer writers.Wait()
@@ -61,19 +63,19 @@ func (w *world) runGuest() {
 	// Each round makes a token, shares the list, and withdraws the right again. A step fails when the story ends.
 	for w.newToken() && w.share(todo.Write) && w.pause() {
 		switch w.intN(3) { // in the third case, the right is withdrawn at once
-		case 0: // the token may expire
+		case 0: // a longer wait, in which the token may expire
 			w.pause()
 		case 1: // the owner revokes the token
-			token := w.guests.token.Load()
+			token := w.guests.currentToken.Load()
 			res, ok := w.retryUntilKnown(func(n *Node) (fsm.Result, error) {
 				revoke := fsm.SignOut{Hash: fsm.HashSecret(secretOf(token))}
 				return n.ChangeAccounts(context.Background(), revoke, fsm.HashSecret(owner))
 			})
-			if !ok {
+			if !ok { // the story has ended, or failed
 				return
 			}
 			w.guests.mu.Lock()
-			w.guests.revoked[token] = res.Rev
+			w.guests.revokedAtRev[token] = res.Rev
 			w.guests.mu.Unlock()
 			w.pause()
 		}
@@ -88,8 +90,9 @@ func (w *world) pause() bool { return tick.Wait(w.ctx, time.Duration(w.intN(700)
 
 func secretOf(token int64) string { return fmt.Sprint("token ", token) }
 
-// retryUntilKnown repeats a request at random running nodes until it has a result. It returns false if the simulation
-// ends first, or if the result is a refusal, which fails the test.
+// retryUntilKnown repeats a request at random running nodes until one answers without an error, and records the
+// answer's revision as seen. It returns false if the story ends first, or if the answer is a refusal, which fails the
+// test.
 func (w *world) retryUntilKnown(do func(*Node) (fsm.Result, error)) (res fsm.Result, ok bool) {
 	for tick.Wait(w.ctx, time.Duration(w.intN(30))*time.Millisecond) {
 		ids := w.running()
@@ -102,7 +105,7 @@ func (w *world) retryUntilKnown(do func(*Node) (fsm.Result, error)) (res fsm.Res
 		}
 
 		res, err := do(n)
-		if err != nil {
+		if err != nil { // faults may fail any request
 			continue
 		}
 		if res.Code != todo.OK {
@@ -115,10 +118,11 @@ func (w *world) retryUntilKnown(do func(*Node) (fsm.Result, error)) (res fsm.Res
 	return res, false
 }
 
-// newToken makes a token for the guest that expires soon. Each attempt has its own secret, as each request of the API does.
-// Otherwise an attempt with an unknown outcome could be applied after its retry, and prolong the token.
+// newToken makes a token for the guest that expires soon, and reports whether that succeeded. Each attempt has its own
+// secret, as each request of the API does. Otherwise an attempt with an unknown outcome could be applied after its
+// retry, and prolong the token.
 func (w *world) newToken() bool {
-	token := w.guests.token.Load() // a number, from which the secret is derived
+	token := w.guests.currentToken.Load() // a number, from which the secret is derived
 	lifetimeMillis := int64(200 + w.intN(1500))
 	res, ok := w.retryUntilKnown(func(n *Node) (fsm.Result, error) {
 		token++
@@ -126,7 +130,8 @@ func (w *world) newToken() bool {
 			Hash: fsm.HashSecret(secretOf(token)), Person: w.guests.person, Token: true, End: lifetimeMillis,
 		}
 		cmd := fsm.SignIn{Credential: credential, Password: passwordHash}
-		return n.ChangeAccounts(context.Background(), cmd, "")
+		const noPrincipal = "" // the password authorizes a sign-in
+		return n.ChangeAccounts(context.Background(), cmd, noPrincipal)
 	})
 	if !ok {
 		return false
@@ -134,19 +139,19 @@ func (w *world) newToken() bool {
 
 	// Record the expiry for checkGuest, and hand the token to the writers.
 	w.guests.mu.Lock()
-	w.guests.ends[token] = res.Time + lifetimeMillis
+	w.guests.expiryMillis[token] = res.Time + lifetimeMillis
 	w.guests.mu.Unlock()
-	w.guests.token.Store(token)
+	w.guests.currentToken.Store(token)
 	return true
 }
 
 // share grants or revokes the guest's right to write to the list, and reports whether that succeeded. For checkGuest, it
 // records the spans of revisions in which the guest certainly had no right.
 func (w *world) share(right todo.Right) bool {
-	revBefore := w.rev.Load()
+	revBefore := w.newestSeenRev.Load() // the change can only take effect after this revision
 	op := todo.Op{Kind: todo.Share, List: guestList, To: guest, May: right}
 	res, ok := w.retryUntilKnown(func(n *Node) (fsm.Result, error) {
-		return n.Write(context.Background(), todo.Command{Ops: []todo.Op{op}}, asOwner(""))
+		return n.Write(context.Background(), todo.Command{Ops: []todo.Op{op}}, asOwner(noIdempotencyKey))
 	})
 
 	w.guests.mu.Lock()
@@ -154,7 +159,8 @@ func (w *world) share(right todo.Right) bool {
 	last := len(w.guests.unshared) - 1
 	switch {
 	case right == todo.NoRight && ok: // a revocation opens a span without an end
-		w.guests.unshared = append(w.guests.unshared, unsharedSpan{after: res.Rev, upTo: 1 << 60})
+		const noEnd = 1 << 60
+		w.guests.unshared = append(w.guests.unshared, unsharedSpan{after: res.Rev, upTo: noEnd})
 	case right != todo.NoRight && last >= 0: // a grant ends the span, even a failed one: it may have been applied
 		w.guests.unshared[last].upTo = min(w.guests.unshared[last].upTo, revBefore)
 	}
@@ -170,12 +176,12 @@ func asOwner(key string) WriteOptions {
 // begins with the number of the token. The write may be refused because the list is not shared or the token has ended.
 func (w *world) writeAsGuest(title string) {
 	ids := w.running()
-	token := w.guests.token.Load()
+	token := w.guests.currentToken.Load()
 	if len(ids) == 0 || token == 0 { // no node runs, or the guest has no token yet
 		return
 	}
 	n := w.node(w.pick(ids))
-	if n == nil {
+	if n == nil { // it has just crashed
 		return
 	}
 
@@ -193,10 +199,11 @@ func (w *world) writeAsGuest(title string) {
 	}
 }
 
-// checkGuest checks that each entry of the guest was written with a valid token while the list was shared, and that no
-// acknowledged entry is missing.
+// checkGuest compares the list to which the guest wrote with the record of the guest's tokens and rights. Each entry
+// must have been written before its token expired or was revoked, and while the list was shared. No acknowledged entry
+// may be missing.
 func (w *world) checkGuest(v *fsm.View) {
-	page, _ := v.Entries(guestList, fsm.Query{Limit: 1 << 20})
+	page, _ := v.Entries(guestList, fsm.Query{Limit: allEntriesLimit})
 	w.guests.mu.Lock()
 	defer w.guests.mu.Unlock()
 	for _, e := range page {
@@ -205,10 +212,10 @@ func (w *world) checkGuest(v *fsm.View) {
 			w.errorf("the guest's list holds %q", e.Title)
 		}
 		delete(w.guests.acked, e.Title) // what remains in the end was lost
-		if end, ok := w.guests.ends[token]; ok && e.Created >= end {
+		if end, ok := w.guests.expiryMillis[token]; ok && e.Created >= end {
 			w.errorf("%s was written %d ms after its token expired", e.Title, e.Created-end)
 		}
-		if rev, ok := w.guests.revoked[token]; ok && e.Rev > rev {
+		if rev, ok := w.guests.revokedAtRev[token]; ok && e.Rev > rev {
 			w.errorf("%s took rev %d after its token was revoked at %d", e.Title, e.Rev, rev)
 		}
 		for _, span := range w.guests.unshared {

@@ -16,14 +16,14 @@ import (
 func (w *world) doAsync(word, id string) {
 	leader := w.sim.leader()
 	switch word {
-	case "usurp":
+	case "usurp": // another node takes over from an isolated leader
 		w.usurp(id)
 	case "join":
 		w.join()
 	case "remove":
-		asked := w.node(w.pick(append(w.running(), id)))   // any node may get the request
-		if asked != nil && len(w.gone)+len(w.wiped) == 0 { // at most once per story
-			w.gone[id] = true
+		asked := w.node(w.pick(append(w.running(), id))) // any node may get the request
+		if asked != nil && !w.hasRemovedOrWipedNode() {  // a story gives up at most one node
+			w.removed[id] = true
 			w.background.Go(func() { w.tracef("remove: %s", errorDetail(asked.RemoveMember(context.Background(), id))) })
 		}
 	case "transfer":
@@ -32,11 +32,11 @@ func (w *world) doAsync(word, id string) {
 		}
 	case "snapshot":
 		w.background.Go(func() { w.snapshot(id) })
-	case "session":
+	case "session": // the leader ends the node's client session
 		if leader != nil {
 			w.background.Go(func() { w.loseSession(leader, id) })
 		}
-	case "late":
+	case "late": // copies of a forwarded write reach the leader, one of them late
 		w.background.Go(func() { w.forwardDuplicates(id) })
 	case "upload":
 		w.background.Go(func() { w.upload(id) })
@@ -45,8 +45,9 @@ func (w *world) doAsync(word, id string) {
 	}
 }
 
-// usurp elects another leader while the old one is isolated and has not noticed, as after a pause of its process.
-// The node id stands for election. Nothing happens if there is no leader, or no other node that runs Raft.
+// usurp isolates the leader, and makes the node id stand for election at once. So a new leader may arise before the old
+// one has noticed, as after a pause of its process. Nothing happens if there is no leader, or if the candidate does not
+// run Raft.
 func (w *world) usurp(id string) {
 	leader := w.sim.leader()
 	usurper := w.node(id)
@@ -54,11 +55,11 @@ func (w *world) usurp(id string) {
 		return
 	}
 	for _, other := range w.running() {
-		if leader.id == id && other != id { // id names the leader itself, so take another node
+		if leader.id == id && other != id { // id names the leader itself, so the last other node stands instead
 			usurper = w.node(other)
 		}
 	}
-	if usurper == leader || usurper.group() == nil {
+	if usurper == leader || usurper.group() == nil { // no other node runs, or that one does not run Raft
 		return
 	}
 
@@ -72,8 +73,8 @@ func (w *world) join() {
 	if len(w.ids) > w.size {
 		return
 	}
-	w.lifecycle <- struct{}{}
-	defer func() { <-w.lifecycle }()
+	w.lockStartsAndKills()
+	defer w.unlockStartsAndKills()
 	if _, err := w.start(fresh, w.joinViaAllNodes); err != nil {
 		w.errorf("%s does not start: %v", fresh, err)
 	}
@@ -119,19 +120,20 @@ func (w *world) loseSession(leader *Node, id string) {
 // client session. All copies that get an answer must get the same one. The history records them as one write.
 func (w *world) forwardDuplicates(id string) {
 	g := w.groupOf(id)
-	if g == nil {
+	if g == nil { // the node is down, or still joins
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
 
-	call := w.history.clock.Add(1)
-	seenRev := w.rev.Load()
+	// Prepare the add. send forwards one copy of it, and finishNumber tells the session that no retry will follow.
+	call := w.history.logicalClock.Add(1)
+	seenRev := w.newestSeenRev.Load()
 	op := w.addOf(duplicatingClient, simLists[0])
 	cmd := todo.Command{Ops: []todo.Op{op}}
 	proposal := fsm.Command{Type: fsm.TypeTodo, Version: 1, Principal: fsm.HashSecret(owner), Payload: fsm.EncodeTodo(&cmd)}
 	send, finishNumber, err := g.hooks().Duplicate(ctx, proposal, op.List)
-	if err != nil {
+	if err != nil { // the node got no session, so nothing was sent
 		return
 	}
 

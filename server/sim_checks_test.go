@@ -36,8 +36,8 @@ func (w *world) observeLeaders() {
 // recordLeader notes who led a term, and reports a second leader of that term.
 func (w *world) recordLeader(term uint64, id string) {
 	w.stateMu.Lock()
-	other, known := w.terms[term]
-	w.terms[term] = id
+	other, known := w.leaderOfTerm[term]
+	w.leaderOfTerm[term] = id
 	w.stateMu.Unlock()
 	if known && other != id {
 		w.errorf("%s and %s led term %d", other, id, term)
@@ -55,9 +55,10 @@ func (w *world) members() (ids []string) {
 	return ids
 }
 
-// check runs at the end of a story. It compares the data of the members with the answers that clients got.
-func (w *world) check() {
-	defer w.describe()
+// checkDataAgainstHistory runs at the end of a story. It waits until the replicas are equal, and compares their data
+// with the answers that the clients got. It also compares the members' logs with each other.
+func (w *world) checkDataAgainstHistory() {
+	defer w.describe() // adds the state of the nodes to the trace, also after a fatal failure
 	w.awaitEqualReplicas()
 	for _, id := range w.members() {
 		w.read(storyClient, id) // the history gets each member's final state
@@ -69,15 +70,15 @@ func (w *world) check() {
 	}
 	defer v.Close()
 	for _, list := range simLists {
-		w.checkList(v.View, list)
+		w.checkList(v.View, list) // it has each acknowledged add that nobody deleted, and no refused add
 	}
-	w.checkGuest(v.View)
-	w.checkFiles()
-	w.checkStreams()
+	w.checkGuest(v.View) // the guest wrote only with a valid token and right
+	w.checkFiles()       // each acknowledged attachment is whole
+	w.checkStreams()     // each change that a feed delivered was committed
 	w.checkLogs()
 }
 
-// describe logs the state of each node if the nodes do not converge.
+// describe adds the state of each node to the trace, which is logged if the story fails.
 func (w *world) describe() {
 	for _, id := range w.running() {
 		if g := w.node(id).group(); g != nil {
@@ -92,45 +93,48 @@ func (w *world) describe() {
 }
 
 // checkList compares the final state of a list with the clients' history. No acknowledged add may be lost, and no
-// refused add stored. It also drops from the history the writes of unknown outcome (noReturn) that were never applied.
+// refused add stored.
+//
+// It also settles the writes of unknown outcome, whose Return is noReturn, for the later check of linearizability. It
+// drops those that the final state shows as not applied, and gives the other adds their IDs.
 func (w *world) checkList(v *fsm.View, list string) {
-	stored := map[string]uint64{} // entry IDs by title; each add has a unique title
-	page, _ := v.Entries(list, fsm.Query{Limit: 1 << 20})
+	storedID := map[string]uint64{} // by title, 0 if absent; each add has a unique title
+	page, _ := v.Entries(list, fsm.Query{Limit: allEntriesLimit})
 	for _, e := range page {
-		if stored[e.Title] != 0 {
+		if storedID[e.Title] != 0 {
 			w.errorf("%s holds %s twice", list, e.Title)
 		}
-		stored[e.Title] = e.ID
+		storedID[e.Title] = e.ID
 	}
 
 	w.history.mu.Lock()
 	defer w.history.mu.Unlock()
 
 	// Deletes: if the entry still exists, a delete of unknown outcome had no effect.
-	removed := map[string]bool{}
+	maybeDeleted := map[string]bool{}
 	w.byList[list] = slices.DeleteFunc(w.byList[list], func(o porcupine.Operation) bool {
 		in := o.Input.(opInput)
-		if in.kind == todo.Delete && o.Return == noReturn && stored[in.title] != 0 {
+		if in.kind == todo.Delete && o.Return == noReturn && storedID[in.title] != 0 {
 			return true // never applied
 		}
-		removed[in.title] = removed[in.title] || in.kind == todo.Delete
+		maybeDeleted[in.title] = maybeDeleted[in.title] || in.kind == todo.Delete
 		return false
 	})
 
 	// Adds: the list shows whether an add of unknown outcome was applied, and which ID it got.
-	submitted := map[string]bool{}
+	submitted := map[string]bool{} // the history omits refused adds
 	ops := w.byList[list][:0]
 	for _, o := range w.byList[list] {
 		in := o.Input.(opInput)
 		if in.kind == todo.Add {
 			submitted[in.title] = true
-			id := stored[in.title]
+			id := storedID[in.title]
 			switch {
 			case o.Return == noReturn && id == 0:
 				continue // never applied
 			case o.Return == noReturn:
 				o.Output = opOutput{id: id}
-			case id == 0 && !removed[in.title]:
+			case id == 0 && !maybeDeleted[in.title]:
 				w.errorf("%s lost %s, which was acknowledged", list, in.title)
 			}
 		}
@@ -138,14 +142,15 @@ func (w *world) checkList(v *fsm.View, list string) {
 	}
 	w.byList[list] = ops
 
-	for title := range stored {
+	for title := range storedID {
 		if !submitted[title] {
 			w.errorf("%s holds %s, which was refused", list, title)
 		}
 	}
 }
 
-// checkLogs checks that the members' logs have the same entry at each applied index, and that no term has two leaders.
+// checkLogs checks Raft's safety: the members' logs have the same entry at each applied index, and no term has two
+// leaders.
 func (w *world) checkLogs() {
 	firstSeen := map[uint64]*raft.Log{} // by index
 	seenAt := map[uint64]string{}       // the member that had that entry
@@ -162,7 +167,7 @@ func (w *world) checkLogs() {
 				break
 			}
 			if entry.Type == raft.LogCommand {
-				w.checkTerm(entry)
+				w.checkTerm(entry) // reports a second leader that announces the same term
 			}
 			if other := firstSeen[i]; other == nil {
 				firstSeen[i], seenAt[i] = entry, id
@@ -188,14 +193,19 @@ func (w *world) checkTerm(l *raft.Log) {
 	}
 }
 
-// checkHashes waits until all members have agreed at another mark, a log entry at which they compare hashes of their
-// data. No node may have raised a false alarm until then, by an exit or by an event.
+// checkHashes checks that the nodes' own detection of diverged data works without false alarms. At regular log entries,
+// called marks, the members compare hashes of their data. Each member must agree with a majority at a new mark. No node
+// may have reported a divergence until then, by an exit or by an event.
 func (w *world) checkHashes() {
-	index, _ := w.node(w.resolve("leader")).group().replica.Applied()
+	appliedNow, _ := w.node(w.resolve("leader")).group().replica.Applied()
 	for _, id := range w.members() {
 		w.await(id+" to agree with a majority", func() bool {
-			exitedAsRemoved := w.gone[id] && w.node(id).Err() != nil // a removal may take effect late
-			return exitedAsRemoved || w.node(id).group().hooks().Agreed() > index
+			exitedAsRemoved := w.removed[id] && w.node(id).Err() != nil // a removal may take effect late
+			if exitedAsRemoved {
+				return true
+			}
+			lastAgreedMark := w.node(id).group().hooks().Agreed()
+			return lastAgreedMark > appliedNow
 		})
 	}
 
@@ -212,14 +222,14 @@ func (w *world) checkHashes() {
 
 // checkWiped checks that a node that lost its folder was not admitted as if it still had its votes.
 func (w *world) checkWiped() {
-	for id := range w.wiped {
+	for id := range w.lostFolder {
 		w.checkNotRecorded(id)
 		if n := w.node(id); n != nil {
 			if state := n.Cluster().State; state == StateMember {
 				w.errorf("%s was readmitted after it had lost its folder", id)
 			}
-			w.kill(id, "")
-			delete(w.dead, id)
+			w.kill(id)
+			delete(w.toRevive, id)
 		}
 	}
 }
@@ -233,7 +243,7 @@ func (w *world) checkNotRecorded(wipedID string) {
 			continue
 		}
 		member, known, err := n.lookUpMember(wipedID)
-		if err == nil && known && member.Folder == w.newFolder {
+		if err == nil && known && member.Folder == w.folderIDAfterWipe {
 			w.errorf("%s readmitted %s, which had lost its folder", id, wipedID)
 		}
 	}
@@ -242,27 +252,32 @@ func (w *world) checkNotRecorded(wipedID string) {
 // stopAndCheckFolders stops the nodes, and verifies the checksums in their folders. A node may have put its replica
 // aside as damaged only if the story caused the damage.
 func (w *world) stopAndCheckFolders() {
-	// After a removal, repairAll does not wait for a join. A node has no replica before it is admitted.
+	// A node has no replica to check before it is admitted. A late joiner may still wait for that if the story has
+	// removed a member, because repairAll does not wait for its join then.
 	stillJoining := map[string]bool{}
-	for _, id := range w.ids[w.size:] {
-		stillJoining[id] = len(w.gone) > 0 && w.node(id) != nil && w.groupOf(id) == nil
+	lateJoiners := w.ids[w.size:]
+	for _, id := range lateJoiners {
+		stillJoining[id] = len(w.removed) > 0 && w.node(id) != nil && w.groupOf(id) == nil
 	}
 
 	w.close()
 	for _, id := range w.ids {
-		if w.wiped[id] || stillJoining[id] {
+		if w.lostFolder[id] || stillJoining[id] { // a wiped node is never admitted
 			continue
 		}
 		if err := fsm.Check(w.path(id)); err != nil {
 			w.errorf("the folder of %s: %v", id, err)
 		}
-		if _, err := os.Stat(filepath.Join(w.path(id), asideName)); !errors.Is(err, fs.ErrNotExist) && !w.spoiled[id] {
+		_, err := os.Stat(filepath.Join(w.path(id), asideName))
+		putReplicaAside := !errors.Is(err, fs.ErrNotExist)
+		if putReplicaAside && !w.replicaSpoiled[id] {
 			w.errorf("%s replaced its replica, although no fault damaged it", id)
 		}
 	}
 }
 
-// checkUnknownEntry appends a log entry of a newer program. Every node must exit with that reason.
+// checkUnknownEntry makes the leader append a command of an unknown type, as a newer program might. No member can apply
+// it, so each must exit with ExitUnknownEntry within a second.
 func (w *world) checkUnknownEntry() {
 	l := w.sim.leader()
 	const unknownType = 250
@@ -278,6 +293,6 @@ func (w *world) checkUnknownEntry() {
 		if why := n.Err(); why == nil || why.Code != nodeerr.ExitUnknownEntry {
 			w.errorf("%s: got exit %v, want ExitUnknownEntry", id, why)
 		}
-		w.crash(id)
+		w.crash(id) // frees what the exited node still holds
 	}
 }

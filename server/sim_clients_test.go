@@ -27,6 +27,11 @@ var simLists = []string{"ann", "bob", "cat"}
 
 const deleteList = "cat"
 
+const (
+	noIdempotencyKey = ""
+	allEntriesLimit  = 1 << 20 // a Query.Limit that no list of a story reaches
+)
+
 // The random clients have the numbers from 0. These numbers stand for the other senders in the history.
 const (
 	duplicatingClient = 8
@@ -35,11 +40,11 @@ const (
 
 // history has the operations of the clients and their answers.
 type history struct {
-	errorf   func(string, ...any)
-	clock    atomic.Int64 // logical time, because virtual time often stands still
-	answered atomic.Int64
-	rev      atomic.Uint64 // the newest rev that any client saw
-	titles   atomic.Int64
+	errorf        func(string, ...any)
+	logicalClock  atomic.Int64 // orders calls and returns, because virtual time often stands still
+	answered      atomic.Int64
+	newestSeenRev atomic.Uint64 // by any client
+	titles        atomic.Int64
 
 	mu        sync.Mutex
 	byList    map[string][]porcupine.Operation // by list
@@ -126,11 +131,11 @@ func (h *history) removal() []todo.Op {
 
 // createLists creates the lists of a story.
 func (w *world) createLists() {
-	if err := w.write(storyClient, "n1", "", []todo.Op{w.addOf(storyClient, register)}); err != nil {
+	if err := w.write(storyClient, "n1", noIdempotencyKey, []todo.Op{w.addOf(storyClient, register)}); err != nil {
 		w.t.Fatal(err)
 	}
 	w.byList[register] = nil // the register begins with the first put
-	if err := w.write(storyClient, "n1", "", w.putOf(storyClient)); err != nil {
+	if err := w.write(storyClient, "n1", noIdempotencyKey, w.putOf(storyClient)); err != nil {
 		w.t.Fatal(err)
 	}
 }
@@ -138,24 +143,24 @@ func (w *world) createLists() {
 // request sends a client's next random operation to a random node: an add, a batch, a delete, a put or a read.
 func (w *world) request(client int) {
 	ids := w.running()
-	if len(ids) == 0 {
+	if len(ids) == 0 { // all nodes are down
 		return
 	}
 	id := w.pick(ids)
 
 	var ops []todo.Op
-	key := ""
-	switch w.intN(20) {
+	key := noIdempotencyKey
+	switch w.intN(20) { // the number of values in a case is its weight
 	case 0, 1, 2, 3:
 		ops = []todo.Op{w.addOf(client, w.pick(simLists))}
 	case 4, 5, 6: // an add with an idempotency key, which allows retries
 		ops = []todo.Op{w.addOf(client, w.pick(simLists))}
-		key = fmt.Sprintf("a key for %12d", w.clock.Add(1))
+		key = fmt.Sprintf("a key for %12d", w.logicalClock.Add(1))
 	case 7, 8: // a batch: all or nothing
 		ops = []todo.Op{w.addOf(client, simLists[0]), w.addOf(client, simLists[1]), w.addOf(client, simLists[1])}
-	case 9:
+	case 9: // a delete of an acknowledged entry, if there is one
 		ops = w.removal()
-	case 10, 11, 12, 13:
+	case 10, 11, 12, 13: // a put that overwrites the title of one shared entry
 		ops = w.putOf(client)
 	}
 
@@ -166,19 +171,20 @@ func (w *world) request(client int) {
 	_ = w.write(client, id, key, ops) // the history records the outcome
 }
 
-// write sends a command to the node id, and records it in the history unless it was surely not applied. A command with
-// an idempotency key is retried at random nodes.
+// write sends a client's command to the node id, and returns the error of the last try. A command with an idempotency
+// key is retried at random nodes after an error. The history, which is checked for linearizability, gets the command
+// unless it was surely not applied.
 func (w *world) write(client int, id, key string, ops []todo.Op) error {
 	const maxRetries = 3
-	call := w.clock.Add(1)
-	seenRev := w.rev.Load()
+	call := w.logicalClock.Add(1)
+	seenRev := w.newestSeenRev.Load()
 	var res fsm.Result
 	var err error
 	maybeApplied := false
 	for tries := 0; ; tries++ {
 		n := w.node(id)
 		if n == nil {
-			if tries == 0 { // an earlier try may have arrived
+			if tries == 0 { // a retry keeps the error of the try before, which may have arrived
 				err = fmt.Errorf("%s is down", id)
 			}
 			break
@@ -189,30 +195,32 @@ func (w *world) write(client int, id, key string, ops []todo.Op) error {
 		}
 		maybeApplied = maybeApplied || nodeerr.As(err).Outcome == nodeerr.Unknown
 		ids := w.running()
-		if key == "" || tries == maxRetries || len(ids) == 0 {
+		if key == noIdempotencyKey || tries == maxRetries || len(ids) == 0 {
 			break
 		}
 		id = w.pick(ids)
 		time.Sleep(time.Duration(w.intN(50)) * time.Millisecond)
 	}
 
-	if err != nil && !maybeApplied {
+	if err != nil && !maybeApplied { // every try failed without an effect
 		return err
 	}
 	w.recordWrite(client, call, seenRev, id, ops, res, err)
 	return err
 }
 
-// recordWrite adds the operations of a write at the node id to the history. An error means that the outcome is unknown.
-// call is the logical time of the request, and seenRev the newest revision that any client had seen by then.
+// recordWrite checks the answer to a write at the node id, and adds its operations to the history that porcupine checks
+// for linearizability. An error means that the outcome is unknown. call is the logical time of the request, and seenRev
+// the newest revision that any client had seen by then.
 func (h *history) recordWrite(client int, call int64, seenRev uint64, id string, ops []todo.Op, res fsm.Result, err error) {
-	returned := h.clock.Add(1)
+	returned := h.logicalClock.Add(1)
 	if err == nil {
 		h.answered.Add(1)
-		if res.Code != todo.OK || len(res.Items) != len(ops) {
+		if res.Code != todo.OK || len(res.Items) != len(ops) { // the clients send only valid writes
 			h.errorf("%s answered %s with %+v", id, ops[0].Fields.Title, res)
 			return
 		}
+		// The revision must belong to this write alone, and exceed seenRev unless the answer is a replay.
 		h.recordRev(seenRev, res.Rev, fmt.Sprint(ops[0]), res.Replayed)
 	}
 
@@ -228,7 +236,7 @@ func (h *history) recordWrite(client int, call int64, seenRev uint64, id string,
 		} else if op.Kind == todo.Add {
 			e := res.Items[i].Entry
 			o.Output = opOutput{id: e.ID}
-			if op.List == deleteList { // a client may now delete this entry
+			if op.List == deleteList { // only this list has deletes, and a client may now delete the entry
 				deletion := todo.Op{Kind: todo.Delete, List: deleteList, ID: e.ID, Fields: todo.Fields{Title: e.Title}}
 				h.deletable = append(h.deletable, deletion)
 			}
@@ -256,19 +264,24 @@ func (h *history) recordRev(seenRev, rev uint64, write string, replayed bool) {
 
 // observeRev raises the highest rev that any client has seen.
 func (h *history) observeRev(rev uint64) {
-	for now := h.rev.Load(); rev > now && !h.rev.CompareAndSwap(now, rev); now = h.rev.Load() {
+	for {
+		newest := h.newestSeenRev.Load()
+		if rev <= newest || h.newestSeenRev.CompareAndSwap(newest, rev) {
+			return
+		}
 	}
 }
 
-// read reads all lists linearizably at a node, and records their states in the history. The read must not see an older
-// revision than any client saw before it. A failed read is not recorded.
+// read reads all lists linearizably at the node id, and records their states in the history, for the later check of
+// linearizability. The read must not see an older revision than any client saw before it. A failed read is not
+// recorded.
 func (w *world) read(client int, id string) {
 	n := w.node(id)
 	if n == nil {
 		return
 	}
-	call := w.clock.Add(1)
-	seenRev := w.rev.Load()
+	call := w.logicalClock.Add(1)
+	seenRev := w.newestSeenRev.Load()
 	v, err := n.Read(context.Background(), ReadOptions{Level: Linearizable, Principal: fsm.HashSecret(owner)})
 	if err != nil {
 		return
@@ -285,10 +298,10 @@ func (w *world) read(client int, id string) {
 	for _, list := range simLists {
 		states[list] = listOf(v.View, list)
 	}
-	e, _ := v.Entry(register, 1) // the register is the title of this list's only entry
+	e, _ := v.Entry(register, 1) // this list has one entry, whose title the clients overwrite and read
 	states[register] = listState{title: e.Title}
 
-	returned := w.clock.Add(1)
+	returned := w.logicalClock.Add(1)
 	w.history.mu.Lock()
 	defer w.history.mu.Unlock()
 	for list, s := range states {
@@ -302,7 +315,7 @@ func (w *world) read(client int, id string) {
 func listOf(v *fsm.View, list string) listState {
 	l, _ := v.List(list)
 	s := listState{last: l.LastID}
-	page, _ := v.Entries(list, fsm.Query{Limit: 1 << 20})
+	page, _ := v.Entries(list, fsm.Query{Limit: allEntriesLimit})
 	for _, e := range page {
 		s.sum += entryHash(e.ID, e.Title)
 	}

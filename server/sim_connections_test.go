@@ -20,15 +20,15 @@ type simConn struct {
 	dialled       string // the address by which the remote end was reached, at the end that dialled
 
 	// guarded by net.mu
-	buf           []byte
-	inFlight      []packet // in flight to this end
-	closed        bool
-	broken        bool          // reset by the network
-	stalled       bool          // silently delivers nothing
-	deadAfter     time.Duration // the kernel's timeout for a dead path; 0 for none
-	readBy, wrBy  time.Time
-	readT, writeT *time.Timer
-	changed       *sync.Cond
+	buf                         []byte
+	inFlight                    []packet // in flight to this end
+	closed                      bool
+	broken                      bool          // reset by the network
+	stalled                     bool          // silently delivers nothing
+	deadAfter                   time.Duration // the kernel's timeout for a dead path; 0 for none
+	readDeadline, writeDeadline time.Time
+	readTimer, writeTimer       *time.Timer
+	changed                     *sync.Cond
 }
 
 // packet is the data of one Write.
@@ -49,10 +49,10 @@ func (c *simConn) deliver() {
 // net.mu.
 func (c *simConn) receive(b []byte, latency time.Duration) {
 	latency += c.net.roundTrip() / 2
-	if c.net.latency != nil {
+	if c.net.latency != nil { // a test has added a latency, which may vary
 		latency += c.net.latency()
 	}
-	if latency == 0 && len(c.inFlight) == 0 {
+	if latency == 0 && len(c.inFlight) == 0 { // no timer is needed
 		c.buf = append(c.buf, b...)
 		c.wake()
 		return
@@ -97,18 +97,18 @@ func (c *simConn) Read(b []byte) (int, error) {
 	c.net.mu.Lock()
 	defer c.net.mu.Unlock()
 	for {
-		linkWorks := !c.net.cut[[2]string{c.remote, c.local}] && !c.stalled
+		linkWorks := !c.net.isCut(c.remote, c.local) && !c.stalled
 		switch {
 		case c.closed:
 			return 0, net.ErrClosed
 		case c.broken:
 			return 0, syscall.ECONNRESET
-		case deadlinePassed(c.readBy):
+		case deadlinePassed(c.readDeadline):
 			return 0, os.ErrDeadlineExceeded
 		case linkWorks && len(c.buf) > 0:
 			n := copy(b, c.buf)
 			c.buf = c.buf[n:]
-			c.wake()
+			c.wake() // a writer may wait for room in the buffer
 			return n, nil
 		case linkWorks && c.peer.closed && len(c.inFlight) == 0:
 			return 0, io.EOF
@@ -120,14 +120,16 @@ func (c *simConn) Read(b []byte) (int, error) {
 // simBuffer is how much data a connection holds before writers block.
 const simBuffer = 1 << 20
 
-// Write sends data to the other end. It blocks while that end's buffer is full.
+// Write sends data to the other end of a simulated connection. It blocks while that end's buffer is full, until the
+// connection ends or the deadline passes.
 func (c *simConn) Write(b []byte) (int, error) {
-	if hook := c.net.beforeSend; hook != nil {
+	if hook := c.net.beforeSend; hook != nil { // the simulator may crash the sender here
 		hook(c.local)
 	}
 	c.net.mu.Lock()
 	defer c.net.mu.Unlock()
-	for len(c.peer.buf) > simBuffer && !c.closed && !c.broken && !c.peer.closed && !deadlinePassed(c.wrBy) {
+	isOpen := func() bool { return !c.closed && !c.broken && !c.peer.closed }
+	for len(c.peer.buf) > simBuffer && isOpen() && !deadlinePassed(c.writeDeadline) {
 		c.changed.Wait()
 	}
 	switch {
@@ -135,15 +137,16 @@ func (c *simConn) Write(b []byte) (int, error) {
 		return 0, net.ErrClosed
 	case c.broken:
 		return 0, syscall.ECONNRESET
-	case deadlinePassed(c.wrBy):
+	case deadlinePassed(c.writeDeadline):
 		return 0, os.ErrDeadlineExceeded
-	case c.peer.closed && !c.net.cut[[2]string{c.local, c.remote}]: // a failed link hides the close
+	case c.peer.closed && !c.net.isCut(c.local, c.remote): // a failed link hides the close
 		return 0, syscall.EPIPE
 	}
-	if link := c.net.narrow[[2]string{c.local, c.remote}]; link != nil { // the bandwidth is limited
+	if link := c.net.slowLinks[[2]string{c.local, c.remote}]; link != nil { // the bandwidth is limited
 		return link.write(c, b)
 	}
-	c.peer.receive(b, 0)
+	const noExtraLatency = 0
+	c.peer.receive(b, noExtraLatency)
 	return len(b), nil
 }
 
@@ -159,7 +162,7 @@ func (c *simConn) Close() error {
 	}
 	c.closed = true
 	delete(c.net.conns, c)
-	for _, t := range []*time.Timer{c.readT, c.writeT} {
+	for _, t := range []*time.Timer{c.readTimer, c.writeTimer} {
 		if t != nil {
 			t.Stop()
 		}
@@ -176,12 +179,12 @@ func (c *simConn) SetDeadline(t time.Time) error {
 }
 
 func (c *simConn) SetReadDeadline(t time.Time) error {
-	c.setDeadline(&c.readBy, &c.readT, t)
+	c.setDeadline(&c.readDeadline, &c.readTimer, t)
 	return nil
 }
 
 func (c *simConn) SetWriteDeadline(t time.Time) error {
-	c.setDeadline(&c.wrBy, &c.writeT, t)
+	c.setDeadline(&c.writeDeadline, &c.writeTimer, t)
 	return nil
 }
 

@@ -24,26 +24,30 @@ func (w *world) quietImage(id string) string {
 }
 
 // zeroAppliedEntry crashes a node, and overwrites the end of its log with zeros, including an entry that it has
-// applied. The node must refuse to start. It then gets its files back, so that the story can go on.
+// applied. The node must refuse to start, because it has lost a committed entry. It then gets its intact files back, so
+// that the story can go on.
 func (w *world) zeroAppliedEntry(id string) {
 	g := w.groupOf(id)
-	if g == nil || w.broken[id] || w.gone[id] || w.wiped[id] { // it is down, or has another fault
+	hasOtherFault := w.diskFails[id] || w.removed[id] || w.lostFolder[id]
+	if g == nil || hasOtherFault { // g is nil if the node is down, or still joins
 		return
 	}
 
-	// Wait for a new entry, because a log is not checked between a snapshot and the next write.
+	// Wait for a new entry. Between a received snapshot and the next write, a start does not check the log's end.
 	end := g.raft().LastIndex()
 	awaitBriefly(func() bool { return g.raft().LastIndex() > end })
 	w.stateMu.Lock()
 	delete(w.traps, id) // cancel a planned crash
 	w.stateMu.Unlock()
-	if g.raft().LastIndex() <= end || w.groupOf(id) != g || w.net.killed(id+":70") {
-		return // no entry came, or the node has died meanwhile
+	gotEntry := g.raft().LastIndex() > end
+	hasDied := w.groupOf(id) != g || w.net.killed(raftAddrOf(id))
+	if !gotEntry || hasDied {
+		return
 	}
 
 	// Damage a copy of the folder, from one of the last three applied entries on, and swap it in.
 	damaged := w.quietImage(id)
-	w.kill(id, "")
+	w.kill(id)
 	replica, err := fsm.Inspect(damaged)
 	if err == nil {
 		stepsBack := min(replica.Index, uint64(w.intN(3)))
@@ -52,8 +56,8 @@ func (w *world) zeroAppliedEntry(id string) {
 	if errors.Is(err, raftlogtest.ErrNoEntry) { // the log no longer has that entry
 		return
 	}
-	sound := w.path(id) + "-sound"
-	if err := errors.Join(err, os.Rename(w.path(id), sound), os.Rename(damaged, w.path(id))); err != nil {
+	intact := w.path(id) + "-sound"
+	if err := errors.Join(err, os.Rename(w.path(id), intact), os.Rename(damaged, w.path(id))); err != nil {
 		w.t.Fatal(err)
 	}
 
@@ -65,14 +69,14 @@ func (w *world) zeroAppliedEntry(id string) {
 		w.errorf("%s exited with %d for zeros in its log: %s", id, why.Code, why)
 	}
 
-	if err := errors.Join(os.RemoveAll(w.path(id)), os.Rename(sound, w.path(id))); err != nil {
+	if err := errors.Join(os.RemoveAll(w.path(id)), os.Rename(intact, w.path(id))); err != nil {
 		w.t.Fatal(err)
 	}
 }
 
 // spoilReplica overwrites the replica of a node that is down.
 func (w *world) spoilReplica(id string) {
-	w.spoiled[id] = true
+	w.replicaSpoiled[id] = true
 	if err := os.WriteFile(w.replicaPath(id), bytes.Repeat([]byte("garbage"), 2000), 0o600); err != nil {
 		w.t.Fatal(err)
 	}

@@ -24,11 +24,12 @@ const (
 // failoverWays are the ways in which the line "failover" ends a leadership.
 var failoverWays = []string{"crash", "freeze", "restart", "transfer", "power-cut"}
 
-// newDelayedScenario returns a story with a sync time for each node, a round trip, a failover and random faults.
+// newDelayedScenario draws a story of random faults that runs on slow disks and links. Its first lines set each node's
+// time for a disk sync and the network's round trip, let some time pass, and force a failover.
 func newDelayedScenario(seed uint64) *scenario {
 	r := rand.New(rand.NewPCG(seed, 3))
 	drawDelay := func(limit time.Duration) string {
-		if r.IntN(4) == 0 {
+		if r.IntN(4) == 0 { // some disks and networks stay fast
 			return "0s"
 		}
 		return fmt.Sprintf("%dms", 1+r.Int64N(limit.Milliseconds()))
@@ -48,7 +49,7 @@ func newDelayedScenario(seed uint64) *scenario {
 	// Half of the leader's crashes become power cuts, which lose the write that is being synced.
 	for i, line := range s.lines {
 		if line == "crash leader" && r.IntN(2) == 0 {
-			s.lines[i] = "kill leader at sync 0"
+			s.lines[i] = "kill leader at sync 0" // at its next slow sync
 		}
 	}
 	return s
@@ -57,11 +58,11 @@ func newDelayedScenario(seed uint64) *scenario {
 // doForDelays runs a line such as "syncs 0s 150ms 400ms", "trip 200ms" or "failover crash". It returns false for others.
 func (w *world) doForDelays(words []string) bool {
 	switch words[0] {
-	case "syncs":
+	case "syncs": // the time of a disk sync for each node, from n1 on
 		for i, word := range words[1:] {
 			w.setSyncTime(w.duration(word), w.ids[i])
 		}
-	case "trip":
+	case "trip": // the round trip between any two nodes
 		w.net.setRoundTrip(w.duration(words[1]))
 	case "failover":
 		w.failover(words[1])
@@ -80,18 +81,19 @@ func (w *world) duration(word string) time.Duration {
 	return d
 }
 
-// failover ends the leadership, checks that the other nodes acknowledge writes in time, and brings the leader back.
+// failover ends the present leadership in the given way, and checks that each of the other nodes acknowledges a write
+// in time. It then heals the network, and starts the killed nodes again.
 func (w *world) failover(way string) {
 	leader := w.resolve("leader")
 	others := w.followers()
 	switch way {
 	case "crash":
-		w.kill(leader, "")
-	case "power-cut":
+		w.kill(leader)
+	case "power-cut": // unlike a crash, this loses the write that is being synced
 		w.killDuringSync(leader)
 	case "freeze": // to the others, a frozen process looks like an isolated one
 		w.isolate(leader)
-	case "restart":
+	case "restart": // of all nodes
 		w.do([]string{"restart"})
 	case "transfer":
 		w.tracef("transfer: %s", errorDetail(w.node(leader).Transfer(w.ctx, w.pick(others))))
@@ -110,7 +112,7 @@ func (w *world) failover(way string) {
 func (w *world) killDuringSync(id string) {
 	w.do([]string{"kill", id, "at", "sync", "0"})
 	awaitBriefly(func() bool { return w.node(id) == nil })
-	w.kill(id, "")
+	w.kill(id)
 }
 
 // delayWithTrap returns the delay of a node's log, at whose end the step "sync" may kill the node.

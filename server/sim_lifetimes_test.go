@@ -49,8 +49,9 @@ func (w *world) startHolders(clients *sync.WaitGroup) {
 	}
 }
 
-// hold puts a key again and again. A key that has ended comes back with a new ID, which must not happen within heldTTL of
-// the sending of an acknowledged put.
+// hold renews an expiring key until the story ends, and checks that the key never expires early. Each put makes the key
+// live for heldTTL. If the key has expired, the put creates it again with a new ID. So the ID must not change within
+// heldTTL of the sending of the last acknowledged put.
 func (w *world) hold(key string) {
 	var heldID uint64
 	var heldSince time.Time
@@ -58,7 +59,7 @@ func (w *world) hold(key string) {
 		var sent time.Time
 		res, ok := w.retryUntilKnown(func(n *Node) (fsm.Result, error) {
 			sent = time.Now()
-			return n.Write(context.Background(), putCommand(heldList, key, heldTTL), asOwner(""))
+			return n.Write(context.Background(), putCommand(heldList, key, heldTTL), asOwner(noIdempotencyKey))
 		})
 		if !ok { // the story is over
 			return

@@ -33,17 +33,19 @@ var lostHistoryWays = []string{"entries", "snapshot", "read"}
 // lostWrites is how many writes a story loses. The new leader's log stays shorter than that, unless it is told to grow.
 const lostWrites = 12
 
-// checkLostHistory ends a story of three voters: two of them lose acknowledged writes, and elect a leader. The intact
+// checkLostHistory ends a story of three voters: two of them lack acknowledged writes, and elect a leader. The intact
 // node, which has the writes, must then stop, and answer no linearizable read. way says how it notices: by the leader's
-// "entries", its "snapshot" or a "read". The result is false if the story has already failed or changed its members.
-func (w *world) checkLostHistory(way string) bool {
-	if w.t.Failed() || len(w.ids) != 3 || len(w.gone)+len(w.wiped) > 0 {
+// "entries", its "snapshot" or a "read". The result says whether this ending was played. It is skipped if the story has
+// already failed, or no longer has just its three first nodes.
+func (w *world) checkLostHistory(way string) (played bool) {
+	if w.t.Failed() || len(w.ids) != 3 || w.hasRemovedOrWipedNode() {
 		return false
 	}
 	w.await("all nodes to have applied the current addresses", w.addressesAreApplied)
 	intact := w.resolve("leader")
 	others := slices.DeleteFunc(w.members(), func(id string) bool { return id == intact })
-	w.loseWrites(intact, others[0], others[1])
+	forgets, neverHad := others[0], others[1]
+	w.loseWrites(intact, forgets, neverHad) // all three are down afterwards
 
 	// The other two go on without the writes.
 	for _, id := range others {
@@ -57,7 +59,7 @@ func (w *world) checkLostHistory(way string) bool {
 	switch way {
 	case "entries":
 		w.mustWriteAt(leader, w.intN(2*lostWrites)) // its log may end before or after that of the intact node
-	case "snapshot":
+	case "snapshot": // the leader truncates its log, so it has to send a snapshot
 		w.snapshot(leader)
 	}
 
@@ -65,7 +67,7 @@ func (w *world) checkLostHistory(way string) bool {
 	w.mustStart(intact, nil)
 	n := w.node(intact)
 	w.await(intact+" to stop", func() bool {
-		if way == "read" {
+		if way == "read" { // fake the heartbeat that the leader cannot send, so that the read below asks the leader
 			w.tellOfLeader(n, w.sim.leader())
 		}
 		if v, err := n.Read(context.Background(), ReadOptions{Level: Linearizable, Principal: fsm.Root}); err == nil {
@@ -74,12 +76,12 @@ func (w *world) checkLostHistory(way string) bool {
 		}
 		return n.Err() != nil
 	})
-	w.wantLostWrites(n.Err())
+	w.wantExitForLostWrites(n.Err())
 
 	// It also refuses to restart, but a recovery of its folder saves the writes.
 	w.crash(intact)
 	_, err := w.start(intact, nil)
-	w.wantLostWrites(err)
+	w.wantExitForLostWrites(err)
 	w.wantWritesRecovered(intact)
 	return true
 }
@@ -90,7 +92,7 @@ func (w *world) addressesAreApplied() bool {
 	for _, at := range w.running() {
 		for _, id := range w.ids {
 			m, _, _ := w.groupOf(at).replica.Member(id)
-			if m.Raft != w.hostOf(id)+":70" {
+			if m.Raft != raftAddrOf(w.hostOf(id)) {
 				return false
 			}
 		}
@@ -107,14 +109,15 @@ func (w *world) loseWrites(leader, forgets, behind string) {
 		w.t.Fatal(err)
 	}
 	w.crash(leader)
-	w.kill(forgets, before) // zeros in entries that were not applied leave the same files
+	w.killAndRollBack(forgets, before) // zeros in entries that were not applied leave the same files
 }
 
 const lostList = "lost"
 
 func (w *world) mustWriteAt(id string, times int) {
 	for range times {
-		if _, err := w.node(id).Write(context.Background(), addCommand(lostList, "a write"), asOwner("")); err != nil {
+		add := addCommand(lostList, "a write")
+		if _, err := w.node(id).Write(context.Background(), add, asOwner(noIdempotencyKey)); err != nil {
 			w.t.Fatal(err)
 		}
 	}
@@ -143,23 +146,24 @@ func (w *world) tellOfLeader(n, leader *Node) {
 	time.Sleep(time.Millisecond)
 }
 
-func (w *world) wantLostWrites(err error) {
+func (w *world) wantExitForLostWrites(err error) {
 	why, _ := errors.AsType[*nodeerr.Exit](err)
 	if why == nil || why.Code != nodeerr.ExitFenced || !strings.Contains(why.Reason, "writes that the other nodes lack") {
 		w.errorf("got %v, want an exit with 70 that names the lost writes", err)
 	}
 }
 
-// wantWritesRecovered recovers a stopped node as a cluster of its own. It must have all writes that the others lost.
+// wantWritesRecovered turns the folder of a stopped node into a cluster of its own, as 'todod recover' does. The node
+// must then hold all writes that the other nodes lost, which are the entries of lostList.
 func (w *world) wantWritesRecovered(id string) {
-	w.isolate(id)
+	w.isolate(id) // keeps it apart from its former cluster, which still runs
 	if _, err := new(offline.Recovery).Do(w.dataDir(id), id, nil); err != nil {
 		w.t.Fatal(err)
 	}
 	w.mustStart(id, nil)
 	w.await("a read at the recovered node", func() bool {
 		v, err := w.node(id).Read(context.Background(), ReadOptions{Level: Linearizable, Principal: fsm.HashSecret(owner)})
-		if err != nil {
+		if err != nil { // it is not ready yet
 			return false
 		}
 		defer v.Close()

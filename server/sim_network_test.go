@@ -14,33 +14,33 @@ import (
 // simNet is a network in memory for tests in virtual time. A failed link behaves as a real one: sent data waits, and nobody
 // is notified until the kernel gives the connection up.
 type simNet struct {
-	mu         sync.Mutex
-	changed    *sync.Cond          // signals changes of listeners and links; each connection end has its own Cond
-	names      map[string][]string // the results of lookup
-	moved      map[string]string   // address -> the node that now answers there, "" for none
-	listeners  map[string]*simListener
-	dead       map[string]bool        // addresses that cannot dial until they listen again
-	cut        map[[2]string]bool     // from, to: one direction
-	refuse     map[[2]string]bool     // from, to: dials are refused
-	narrow     map[[2]string]*simLink // from, to
-	conns      map[*simConn]bool
-	healed     int                  // number of heals
-	latency    func() time.Duration // the current latency; nil for none
-	trip       atomic.Int64         // the round trip in ns, which heal keeps
-	beforeSend func(addr string)    // called before an address sends; optional
+	mu          sync.Mutex
+	changed     *sync.Cond          // signals changes of listeners and links; each connection end has its own Cond
+	names       map[string][]string // the results of lookup
+	moved       map[string]string   // address -> the node that now answers there, "" for none
+	listeners   map[string]*simListener
+	killedAddrs map[string]bool        // addresses that cannot dial until they listen again
+	cut         map[[2]string]bool     // from, to: one direction
+	refuse      map[[2]string]bool     // from, to: dials are refused
+	slowLinks   map[[2]string]*simLink // from, to
+	conns       map[*simConn]bool
+	healed      int                  // number of heals
+	latency     func() time.Duration // the current latency; nil for none
+	trip        atomic.Int64         // the round trip in ns, which heal keeps
+	beforeSend  func(addr string)    // called before an address sends; optional
 }
 
 // newSimNet returns a network without listeners or faults.
 func newSimNet() *simNet {
 	n := &simNet{
-		names:     map[string][]string{},
-		moved:     map[string]string{},
-		listeners: map[string]*simListener{},
-		dead:      map[string]bool{},
-		cut:       map[[2]string]bool{},
-		refuse:    map[[2]string]bool{},
-		narrow:    map[[2]string]*simLink{},
-		conns:     map[*simConn]bool{},
+		names:       map[string][]string{},
+		moved:       map[string]string{},
+		listeners:   map[string]*simListener{},
+		killedAddrs: map[string]bool{},
+		cut:         map[[2]string]bool{},
+		refuse:      map[[2]string]bool{},
+		slowLinks:   map[[2]string]*simLink{},
+		conns:       map[*simConn]bool{},
 	}
 	n.changed = sync.NewCond(&n.mu)
 	return n
@@ -59,7 +59,7 @@ func (n *simNet) listen(addr string) *simListener {
 	defer n.mu.Unlock()
 	l := &simListener{net: n, addr: addr}
 	n.listeners[addr] = l
-	delete(n.dead, addr)
+	delete(n.killedAddrs, addr)
 	return l
 }
 
@@ -102,7 +102,7 @@ func (a simAddr) String() string { return string(a) }
 // lookup resolves an address to itself, unless a test has set other results. A client port resolves to the peer port.
 func (n *simNet) lookup(ctx context.Context, addr string) ([]string, error) {
 	if host, ok := strings.CutSuffix(addr, ":80"); ok {
-		addr = host + ":70"
+		addr = raftAddrOf(host)
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -119,7 +119,9 @@ func (n *simNet) reroute(addr, to string) {
 	n.moved[addr] = to
 }
 
-// dial connects two addresses. It is refused if nobody listens, and blocks if the link has failed.
+// dial opens a simulated connection from one address to another. It blocks while the link has failed or the address
+// leads nowhere, until ctx ends. It is refused if nobody listens, if the caller was killed, or if a test refuses dials
+// on this link.
 func (n *simNet) dial(ctx context.Context, from, addr string) (net.Conn, error) {
 	stop := context.AfterFunc(ctx, func() { // wakes the wait below
 		n.mu.Lock()
@@ -131,8 +133,8 @@ func (n *simNet) dial(ctx context.Context, from, addr string) (net.Conn, error) 
 	// TCP's handshake takes a round trip. On a link with little bandwidth, it also waits for the queue.
 	time.Sleep(n.roundTrip())
 	n.mu.Lock()
-	if link := n.narrow[[2]string{from, addr}]; link != nil {
-		trip := 2*link.delay + max(time.Until(link.empty), 0)
+	if link := n.slowLinks[[2]string{from, addr}]; link != nil {
+		trip := 2*link.delay + max(time.Until(link.queueEmptyAt), 0)
 		n.mu.Unlock()
 		time.Sleep(trip)
 		n.mu.Lock()
@@ -144,18 +146,19 @@ func (n *simNet) dial(ctx context.Context, from, addr string) (net.Conn, error) 
 	if !moved {
 		to = addr
 	}
-	unreachable := func() bool { return to == "" || n.cut[[2]string{from, to}] || n.cut[[2]string{to, from}] }
-	for unreachable() && ctx.Err() == nil && !n.dead[from] {
+	unreachable := func() bool { return to == "" || n.isCut(from, to) || n.isCut(to, from) }
+	for unreachable() && ctx.Err() == nil && !n.killedAddrs[from] {
 		n.changed.Wait()
 	}
 	if ctx.Err() != nil {
 		return nil, ctx.Err()
 	}
 	l := n.listeners[to]
-	if l == nil || n.dead[from] || n.refuse[[2]string{from, to}] {
+	if l == nil || n.killedAddrs[from] || n.refuse[[2]string{from, to}] {
 		return nil, &net.OpError{Op: "dial", Net: "sim", Err: os.NewSyscallError("connect", syscall.ECONNREFUSED)}
 	}
 
+	// Create both ends, and queue the server's end for Accept.
 	client, server := n.conn(from, to), n.conn(to, from)
 	client.peer, server.peer = server, client
 	client.dialled = addr
@@ -168,6 +171,9 @@ func (n *simNet) dial(ctx context.Context, from, addr string) (net.Conn, error) 
 func (n *simNet) conn(local, remote string) *simConn {
 	return &simConn{net: n, local: local, remote: remote, changed: sync.NewCond(&n.mu)}
 }
+
+// isCut reports whether the link from one address to another has failed. The caller holds mu.
+func (n *simNet) isCut(from, to string) bool { return n.cut[[2]string{from, to}] }
 
 // wakeAll wakes all waiting goroutines. The caller holds mu.
 func (n *simNet) wakeAll() {
@@ -200,7 +206,7 @@ func (n *simNet) cutOneWay(from, to string) {
 func (n *simNet) timeOutCutConns() {
 	healed := n.healed
 	for c := range n.conns {
-		if c.deadAfter > 0 && (n.cut[[2]string{c.local, c.remote}] || n.cut[[2]string{c.remote, c.local}]) {
+		if c.deadAfter > 0 && (n.isCut(c.local, c.remote) || n.isCut(c.remote, c.local)) {
 			time.AfterFunc(c.deadAfter, func() {
 				n.mu.Lock()
 				defer n.mu.Unlock()
@@ -274,17 +280,18 @@ func (n *simNet) heal() {
 	defer n.mu.Unlock()
 	clear(n.cut)
 	clear(n.refuse)
-	clear(n.narrow)
+	clear(n.slowLinks)
 	n.latency = nil
 	n.healed++
 	n.wakeAll()
 }
 
-// kill closes everything that an address has open, as the end of its process would.
+// kill closes the listener and the connection ends of an address, as the end of its process would. The address cannot
+// dial until it listens again.
 func (n *simNet) kill(addr string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.dead[addr] = true
+	n.killedAddrs[addr] = true
 	if l := n.listeners[addr]; l != nil {
 		l.closed = true
 		delete(n.listeners, addr)
@@ -303,5 +310,5 @@ func (n *simNet) kill(addr string) {
 func (n *simNet) killed(addr string) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return n.dead[addr]
+	return n.killedAddrs[addr]
 }

@@ -18,63 +18,85 @@ import (
 
 // growth is a story in which a cluster grows from one node. Any member is copied at any size, and rolled back in the end.
 type growth struct {
-	size     int  // of the cluster in the end
-	copiedAt int  // the size at which the folder is copied
-	copied   int  // the number of that member; the founder is 1
-	nonVoter bool // n2 has no vote while there are two machines
-	accounts bool
-	missing  int // the writes that the copy lacks
+	finalSize            int
+	sizeAtCopy           int  // of the cluster, when the folder is copied
+	copiedNumber         int  // of the member whose folder is copied: 1 for n1, the founder
+	n2JoinsAsNonVoter    bool // it gets its vote when n3 has joined
+	hasAccounts          bool
+	writesBeforeRollback int // after the last join, so the copy lacks them
 
-	powerCut  bool // the other members restart too, and so forget how far the original got
-	copyFirst bool // after a power cut, the copy starts before them
-	asksLate  bool // with copyFirst, the copy can open no connection to n2 until the others have had a leader for a while
+	othersRestart     bool // as after a power cut, so the other members forget how far the original got
+	copyStartsFirst   bool // with othersRestart, the copy starts before them
+	copyReachesN2Late bool // with copyStartsFirst, the copy cannot dial n2 until the others have had a leader for a while
 }
 
-// newGrowth draws a story in which a cluster grows, and a member is rolled back to a copy of its folder. An even seed
-// copies the founder, n1, while it is the sole voter: alone, or beside a non-voter.
+// newGrowth draws a story in which a cluster grows from one node to between two and five. On the way, the folder of one
+// member is copied. In the end that member restarts on the outdated copy, which the cluster must notice.
 func newGrowth(seed uint64) growth {
 	r := rand.New(rand.NewPCG(seed, 5))
-	story := growth{size: 2 + r.IntN(4), nonVoter: r.IntN(2) == 0, accounts: r.IntN(2) == 0, missing: 1 + r.IntN(12)}
-	story.copiedAt = 1 + r.IntN(story.size)
-	story.copied = 1 + r.IntN(story.copiedAt)
+	story := growth{
+		finalSize:            2 + r.IntN(4),
+		n2JoinsAsNonVoter:    r.IntN(2) == 0,
+		hasAccounts:          r.IntN(2) == 0,
+		writesBeforeRollback: 1 + r.IntN(12),
+	}
+	story.sizeAtCopy = 1 + r.IntN(story.finalSize)
+	story.copiedNumber = 1 + r.IntN(story.sizeAtCopy) // any member that has joined by then
+
+	// Even seeds take the hardest case, in which the copy can elect itself. They copy the founder, n1, while it is the
+	// sole voter: alone, or beside a non-voter.
 	if seed%2 == 0 {
-		story.copied = 1
-		story.copiedAt = 1 + r.IntN(2)
-		story.nonVoter = story.nonVoter || story.copiedAt == 2
+		story.copiedNumber = 1
+		story.sizeAtCopy = 1 + r.IntN(2)
+		if story.sizeAtCopy == 2 {
+			story.n2JoinsAsNonVoter = true
+		}
 	}
 
-	// A copy that cannot lead by itself is noticed only by what the running members remember, which a power cut erases.
-	story.powerCut = story.copyLeads() && r.IntN(2) == 0
-	story.copyFirst = story.powerCut && r.IntN(2) == 0
+	// Only the copy of a sole voter can be noticed after all members have restarted. Other copies are noticed by the
+	// progress of the original, which the members remember only in memory.
+	story.othersRestart = story.copiesSoleVoter() && r.IntN(2) == 0
+	story.copyStartsFirst = story.othersRestart && r.IntN(2) == 0
 	return story
 }
 
-// copyLeads reports whether the copy is a majority by itself.
-func (story growth) copyLeads() bool { return story.copiedAt == 1 || story.copiesVoterOfPair() }
+// copiesSoleVoter reports whether the copy is a majority by itself.
+func (story growth) copiesSoleVoter() bool { return story.sizeAtCopy == 1 || story.copiesVoterOfPair() }
 
 func (story growth) copiesVoterOfPair() bool {
-	return story.copied == 1 && story.copiedAt == 2 && story.nonVoter
+	return story.copiedNumber == 1 && story.sizeAtCopy == 2 && story.n2JoinsAsNonVoter
 }
 
 // needsRecovery reports whether the other members have no majority without the copied one.
 func (story growth) needsRecovery() bool {
-	copiesNonVoter := story.copied == 2 && story.nonVoter
-	return story.size == 2 && !copiesNonVoter
+	copiesNonVoter := story.copiedNumber == 2 && story.n2JoinsAsNonVoter
+	return story.finalSize == 2 && !copiesNonVoter
 }
 
 // The founder is rolled back to a copy from the time when it was the sole voter, so the copy can elect itself. It must
 // not serve as a second cluster.
 func TestOldFounderIsNoSecondCluster(t *testing.T) {
 	for name, story := range map[string]growth{
-		"alone, and then three":      {size: 3, copiedAt: 1, missing: 1, accounts: true},
-		"alone, and then a pair":     {size: 2, copiedAt: 1, missing: 1, powerCut: true},
-		"the voter of a pair":        {size: 2, copiedAt: 2, missing: 11},
-		"a pair after a power cut":   {size: 2, copiedAt: 2, missing: 31, powerCut: true},
-		"the copy overtakes by then": {size: 2, copiedAt: 2, missing: 1, powerCut: true, copyFirst: true},
-		"a newer leader calls first": {size: 3, copiedAt: 2, missing: 12, powerCut: true, copyFirst: true, asksLate: true},
+		"alone, and then three": {
+			finalSize: 3, sizeAtCopy: 1, writesBeforeRollback: 1, hasAccounts: true,
+		},
+		"alone, and then a pair": {
+			finalSize: 2, sizeAtCopy: 1, writesBeforeRollback: 1, othersRestart: true,
+		},
+		"the voter of a pair": {finalSize: 2, sizeAtCopy: 2, writesBeforeRollback: 11},
+		"a pair after a power cut": {
+			finalSize: 2, sizeAtCopy: 2, writesBeforeRollback: 31, othersRestart: true,
+		},
+		"the copy overtakes by then": {
+			finalSize: 2, sizeAtCopy: 2, writesBeforeRollback: 1, othersRestart: true, copyStartsFirst: true,
+		},
+		"a newer leader calls first": {
+			finalSize: 3, sizeAtCopy: 2, writesBeforeRollback: 12,
+			othersRestart: true, copyStartsFirst: true, copyReachesN2Late: true,
+		},
 	} {
-		story.copied = 1
-		story.nonVoter = true
+		story.copiedNumber = 1
+		story.n2JoinsAsNonVoter = true
 		t.Run(name, story.run)
 	}
 }
@@ -83,9 +105,10 @@ func TestOldFounderIsNoSecondCluster(t *testing.T) {
 type growthRun struct {
 	*sim
 	growth
-	id, good string // the copied member, and another one
-	image    string
-	writer   WriteOptions
+	copiedID     string // the member that is rolled back
+	intactID     string // another member
+	image        string // the path of the copy
+	writeOptions WriteOptions
 }
 
 // run grows a cluster, and rolls one member back to an old copy of its folder. The copy must not serve, and the advice
@@ -94,25 +117,29 @@ func (story growth) run(t *testing.T) {
 	t.Logf("the story: %+v", story)
 	synctest.Test(t, func(t *testing.T) {
 		dir := memoryDir(t)
-		r := &growthRun{sim: newSim(t), growth: story, id: fmt.Sprint("n", story.copied)}
+		r := &growthRun{sim: newSim(t), growth: story, copiedID: fmt.Sprint("n", story.copiedNumber)}
 		r.dir = dir
 
-		r.grow()
-		r.good = r.allBut(r.id)[0] // a member that is not rolled back
-		r.write("n1", r.missing)   // the copy lacks these writes
+		r.grow() // also takes the copy
+		r.intactID = r.allBut(r.copiedID)[0]
+		r.write("n1", r.writesBeforeRollback) // the copy lacks these writes
 		r.rollBack()
-		if r.copiedAt == 1 { // a copy from before the first join runs on, but refuses clients
+
+		// A copy from before the first join knows no peers. It runs on, but must refuse clients once a member has
+		// called it. Any other copy must exit.
+		if r.sizeAtCopy == 1 {
 			time.Sleep(10 * time.Second)
-			r.wantYieldsAsOldCopy(r.id)
+			r.wantYieldsAsOldCopy(r.copiedID)
 		} else {
 			r.wantRefusedStarts()
 		}
 
+		// The other members must report the copy, and say how to repair the cluster.
 		r.followAdvice(r.adviceOfMembers())
-		r.write(r.id, 1)
+		r.write(r.copiedID, 1)
 		r.checkAckedWrites()
-		if problems := r.node(r.good).Diagnose().Problems; len(problems) > 0 {
-			t.Errorf("%s reports %+v in the end, want no problem", r.good, problems)
+		if problems := r.node(r.intactID).Diagnose().Problems; len(problems) > 0 {
+			t.Errorf("%s reports %+v in the end, want no problem", r.intactID, problems)
 		}
 	})
 }
@@ -120,7 +147,7 @@ func (story growth) run(t *testing.T) {
 // write adds to-dos, and waits until all members know that the others have them.
 func (r *growthRun) write(at string, times int) {
 	for range times {
-		if res, err := r.add(at, "bob", r.writer); err != nil || res.Code != todo.OK {
+		if res, err := r.add(at, "bob", r.writeOptions); err != nil || res.Code != todo.OK {
 			r.t.Fatalf("a write at %s gave code %d, %v, want OK", at, res.Code, err)
 		}
 	}
@@ -128,20 +155,21 @@ func (r *growthRun) write(at string, times int) {
 	time.Sleep(2 * pingEvery)
 }
 
-// grow adds one member after the other, with a write at each size. At the size copiedAt, it copies the folder of r.id.
+// grow starts a cluster of one, and adds members up to finalSize, with a write at each size. On the way it copies the
+// folder of one member, to which that member is rolled back later.
 func (r *growthRun) grow() {
 	r.startCluster(1)
-	if r.accounts {
+	if r.hasAccounts { // writes then need a signed-in person, whose secret is the name
 		r.signIn("n1", "ann")
-		r.writer.Principal = fsm.HashSecret("ann")
+		r.writeOptions.Principal = fsm.HashSecret("ann")
 	}
 
-	for size := 1; size <= r.size; size++ {
+	for size := 1; size <= r.finalSize; size++ {
 		if size > 1 {
-			withoutVote := size == 2 && r.nonVoter
+			withoutVote := size == 2 && r.n2JoinsAsNonVoter
 			r.joinByToken(fmt.Sprint("n", size), withoutVote)
 		}
-		if size == 3 && r.nonVoter { // n2 gets its vote once there is a third member
+		if size == 3 && r.n2JoinsAsNonVoter { // n2 gets its vote once there is a third member
 			if err := adminError(r.node("n1").ChangeAccounts(r.t.Context(), fsm.Promote{ID: "n2"}, fsm.Root)); err != nil {
 				r.t.Fatal(err)
 			}
@@ -149,65 +177,76 @@ func (r *growthRun) grow() {
 		}
 		r.write("n1", 1)
 
-		if size == r.copiedAt {
-			r.image = r.takeImage(r.id)
+		if size == r.sizeAtCopy {
+			r.image = r.takeImage(r.copiedID)
 		}
 	}
 }
 
-// rollBack restarts the member r.id on the old copy of its folder. With powerCut the other members restart too, and
-// copyFirst says whether the copy starts before or after them.
+// rollBack crashes the copied member, and restarts it on the old copy of its folder. The story decides whether the
+// other members restart too, as after a power cut, and whether the copy starts before or after them.
 func (r *growthRun) rollBack() {
-	r.crash(r.id)
+	r.crash(r.copiedID)
 	var restarted []string
-	if r.powerCut {
+	if r.othersRestart {
 		restarted = r.running()
 	}
 	for _, id := range restarted {
 		r.crash(id)
 	}
 
-	if r.copyFirst {
-		r.restoreImage(r.id, r.image)
-		r.awaitReady(r.id)
-		for range 4 { // these entries hold no write, and may make the copy's log the longer one
-			r.groupOf(r.id).raft().Barrier(time.Second)
+	if r.copyStartsFirst { // it is a sole voter, so it elects itself while the others are down
+		r.restoreImage(r.copiedID, r.image)
+		r.awaitReady(r.copiedID)
+		for range 4 { // empty entries may make its log longer than theirs, so that its length does not betray it
+			r.groupOf(r.copiedID).raft().Barrier(time.Second)
 		}
 	}
-	if r.asksLate { // the copy cannot ask n2 until the others have had a leader for a while
-		r.net.refuseDials(r.id+":70", "n2:70")
+
+	// The copy would notice its rollback by asking n2 about its log. The story may delay that question until the
+	// others have had a leader for a while, so that this leader calls the copy first.
+	if r.copyReachesN2Late {
+		r.net.refuseDials(raftAddrOf(r.copiedID), "n2:70")
 	}
 	for _, id := range restarted {
 		r.mustStart(id, nil)
 	}
-	if r.asksLate {
+	if r.copyReachesN2Late {
 		r.awaitReady("n2")
 		time.Sleep(2 * pingEvery)
 		r.net.acceptDials()
 	}
-	if !r.copyFirst {
-		r.restoreImage(r.id, r.image)
+
+	if !r.copyStartsFirst {
+		r.restoreImage(r.copiedID, r.image)
 	}
 }
 
-// wantRefusedStarts checks that the node on the old copy exits with ExitFolderRefused (73) at each of twenty starts.
+// wantRefusedStarts checks that the node that has just started on an old copy of its folder exits with
+// ExitFolderRefused (73). It must do so at each of twenty starts, so that a supervisor's restarts cannot bring it in.
 func (r *growthRun) wantRefusedStarts() {
+	const exitWithin = duplicateFor
+
 	// Even a copy that is a majority by itself must acknowledge nothing, if the other members ran at its start.
-	if r.copyLeads() && !r.copyFirst {
-		if _, err := r.add(r.id, "bob", r.writer); err == nil {
+	if r.copiesSoleVoter() && !r.copyStartsFirst {
+		if _, err := r.add(r.copiedID, "bob", r.writeOptions); err == nil {
 			r.t.Error("the copy has acknowledged a write, although it reaches a member")
 		}
 	}
-	r.awaitFolderRefused(r.node(r.id), duplicateFor)
-	r.crash(r.id)
+	r.awaitFolderRefused(r.node(r.copiedID), exitWithin)
+	r.crash(r.copiedID)
 
-	// A later start exits in the same way. Only a sole voter may have stored the verdict, and so fail at once.
+	// A later start succeeds, and the node then exits in the same way. Only a sole voter may fail to start at all,
+	// because it notes in its folder that it is an old copy.
 	for range 19 {
-		n, err := r.start(r.id, nil)
+		n, err := r.start(r.copiedID, nil)
 		if err == nil {
-			r.awaitFolderRefused(n, duplicateFor)
-			r.crash(r.id)
-		} else if !r.copyLeads() || nodeerr.AsExit(err).Code != nodeerr.ExitFolderRefused {
+			r.awaitFolderRefused(n, exitWithin)
+			r.crash(r.copiedID)
+			continue
+		}
+		refusedByOwnNote := r.copiesSoleVoter() && nodeerr.AsExit(err).Code == nodeerr.ExitFolderRefused
+		if !refusedByOwnNote {
 			r.t.Fatalf("a start gave %v, want a stored verdict with 73 only for a sole voter", err)
 		}
 	}
@@ -216,9 +255,9 @@ func (r *growthRun) wantRefusedStarts() {
 // adviceOfMembers checks that the other members run and name the old copy. It returns their advice.
 func (r *growthRun) adviceOfMembers() (advice string) {
 	time.Sleep(2 * downAfter)
-	for _, id := range r.allBut(r.id) {
+	for _, id := range r.allBut(r.copiedID) {
 		problems := r.node(id).Diagnose().Problems
-		i := slices.IndexFunc(problems, func(p Problem) bool { return p.Text == r.id+" runs on an old copy" })
+		i := slices.IndexFunc(problems, func(p Problem) bool { return p.Text == r.copiedID+" runs on an old copy" })
 		if i < 0 || r.node(id).Err() != nil {
 			r.t.Fatalf("%s reports %+v, want it to run and to name the old copy\n%s", id, problems, r.describe())
 		}
@@ -227,33 +266,35 @@ func (r *growthRun) adviceOfMembers() (advice string) {
 	return advice
 }
 
-// followAdvice checks and follows the members' advice about the node r.id, which ran on an old copy of its folder. If
-// they have no majority without it, the intact member r.good is recovered as a new cluster, which the node joins.
-// Otherwise the node is reset, and joins as its own replacement.
+// followAdvice checks and follows the members' advice about the node that ran on an old copy of its folder. If they
+// have no majority without it, an intact member is recovered as a new cluster, which the node joins. Otherwise the node
+// is reset, and joins as its own replacement.
 func (r *growthRun) followAdvice(advice string) {
-	recovers := strings.Contains(advice, "'todod recover' on "+r.good)
+	recovers := strings.Contains(advice, "'todod recover' on "+r.intactID)
 	resets := strings.Contains(advice, "'todod reset'")
 	if recovers != r.needsRecovery() || resets == recovers { // exactly one of the two must be advised
 		r.t.Fatalf("the advice is %q, want a recovery if no leader can exist, and else a reset", advice)
 	}
-	if r.node(r.id) != nil {
-		r.crash(r.id)
+	if r.node(r.copiedID) != nil { // a copy from before the first join is still running
+		r.crash(r.copiedID)
 	}
 
 	if recovers {
-		r.crash(r.good)
-		r.recoverAs(r.good, r.good)
+		r.crash(r.intactID)
+		r.recoverAs(r.intactID, r.intactID)
+
+		// With a token, a recovery prepares the copy's folder to join the new cluster at its next start.
 		recovery := offline.Recovery{NonVoter: true}
-		if _, err := recovery.Do(r.dataDir(r.id), r.id, []string{r.joinToken(r.good)}); err != nil {
+		if _, err := recovery.Do(r.dataDir(r.copiedID), r.copiedID, []string{r.joinToken(r.intactID)}); err != nil {
 			r.t.Fatal(err)
 		}
-		r.mustStart(r.id, nil)
-	} else {
-		if err := os.RemoveAll(r.dataDir(r.id)); err != nil {
+		r.mustStart(r.copiedID, nil)
+	} else { // deleting the folder stands for 'todod reset'
+		if err := os.RemoveAll(r.dataDir(r.copiedID)); err != nil {
 			r.t.Fatal(err)
 		}
-		token := r.replacementToken(r.good, r.id)
-		r.mustStart(r.id, func(c *Config) { c.Join = []string{token} })
+		token := r.replacementToken(r.intactID, r.copiedID)
+		r.mustStart(r.copiedID, func(c *Config) { c.Join = []string{token} })
 	}
-	r.awaitReady(r.id)
+	r.awaitReady(r.copiedID)
 }

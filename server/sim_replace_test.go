@@ -25,8 +25,9 @@ func TestReplacements_Slow(t *testing.T) {
 	simulateMany(t, 6, newReplacements)
 }
 
-// newReplacements draws a story in which new machines replace members one by one. After each replacement comes a small
-// disturbance, and then one of the new machines leads. Odd seeds have five nodes, of which one is away meanwhile.
+// newReplacements draws a story in which new machines take over the IDs of members, one by one. After each replacement
+// comes a small disturbance, and then one of the new machines leads. Odd seeds have five nodes instead of three. One of
+// the five is away meanwhile, so it misses the replacements, and returns in the end.
 func newReplacements(seed uint64) *scenario {
 	r := rand.New(rand.NewPCG(seed, 3))
 	s := &scenario{seed: seed, size: 3 + 2*int(seed%2)}
@@ -37,13 +38,14 @@ func newReplacements(seed uint64) *scenario {
 	for _, i := range r.Perm(s.size) {
 		ids = append(ids, fmt.Sprint("n", i+1))
 	}
+	// The old machine just dies, or is removed first. Or the new one has another address, or its join stalls.
 	ways := []string{"dead", "removed", "moved", "interrupted"}
 	if s.size == 5 { // a cluster of three cannot spare a second node
 		how := pick("down", "down", "isolated")
 		addLine("away", ids[0], how)
 		ids = ids[1 : 2+r.IntN(4)] // one to four of the others are replaced
-		if how == "down" {         // "empty" restarts the absent node while the replacement has no data yet
-			ways = append(ways, "empty", "empty")
+		if how == "down" {         // the way "empty" restarts the absent node while the replacement has no data yet
+			ways = append(ways, "empty", "empty") // twice, for a double weight
 		}
 	}
 	ids = append(ids, pick(ids...)) // one ID is replaced twice
@@ -61,24 +63,25 @@ func newReplacements(seed uint64) *scenario {
 
 // absence is a node that misses replacements.
 type absence struct {
-	id    string
-	knows map[string]bool // the other members that still have the key that it knows
+	id           string
+	knownMembers map[string]bool // the other members that still have the key that it knows
 }
 
-// doForReplacements runs one line of a story. It returns false for a line that it does not know.
+// doForReplacements runs one line of a story in which new machines replace members. It returns false for a line that it
+// does not know.
 func (w *world) doForReplacements(words []string) bool {
 	if !slices.Contains([]string{"away", "replace", "lead", "return"}, words[0]) {
 		return false
 	}
 	w.tracef("%s", strings.Join(words, " "))
 	switch words[0] {
-	case "away":
+	case "away": // "away n2 down" or "away n2 isolated": n2 will miss the replacements
 		w.goAway(words[1], words[2])
-	case "replace":
+	case "replace": // "replace n3 moved": a new machine becomes n3, in the given way
 		w.replace(words[1], words[2])
 	case "lead":
 		w.makeLeader(words[1])
-	case "return":
+	case "return": // of the node that was away
 		w.comeBack()
 	}
 	return true
@@ -87,9 +90,9 @@ func (w *world) doForReplacements(words []string) bool {
 // goAway crashes or isolates a node that has caught up, after another node has taken the lead.
 func (w *world) goAway(id, how string) {
 	w.awaitCaughtUp(id)
-	w.away = absence{id: id, knows: map[string]bool{}}
+	w.away = absence{id: id, knownMembers: map[string]bool{}}
 	for _, other := range w.allBut(id) {
-		w.away.knows[other] = true
+		w.away.knownMembers[other] = true
 	}
 	w.makeLeader(w.allBut(id)[0])
 	if how == "down" {
@@ -99,34 +102,35 @@ func (w *world) goAway(id, how string) {
 	}
 }
 
-// replace gives the ID of a member to a new machine, and waits for its vote. way adds a complication, or none for
-// "dead".
+// replace destroys the machine of a member, lets a new machine join with the same ID and a new key, and waits until it
+// votes. way adds a complication, or none for "dead". If the join stalls, the new machine must not pass for the old
+// voter.
 func (w *world) replace(id, way string) {
 	if way == "removed" { // the operator removes the member first
 		w.retryAtLeader("remove "+id, func(l *Node) error { return l.RemoveMember(context.Background(), id) })
 		time.Sleep(time.Duration(w.intN(1000)) * time.Millisecond)
 	}
 	token := w.discardMachine(id)
-	delete(w.away.knows, id) // a node that is away does not know the new machine's key
-	if way == "moved" {      // the new machine has another address
+	delete(w.away.knownMembers, id) // a node that is away does not know the new machine's key
+	if way == "moved" {             // the new machine has another address
 		w.moveToHosts(map[string]string{id: w.hostOf(id) + "x"})
 	}
 
 	switch way {
 	case "empty": // the join stalls before the first log entry
 		w.joinUntil(id, token, "join: accepted")
-		w.checkNotCounted(id)
+		w.checkNotCounted(id) // the node that is away must not accept it
 	case "interrupted": // the join stalls after the first log entries, and the machine may restart
 		w.joinUntil(id, token, "log: stored")
 		if w.intN(2) == 0 {
 			w.crash(id)
 			w.mustStart(id, nil)
 		}
-		w.checkNoCandidate(id)
+		w.checkNoCandidate(id) // those entries may list its ID as a voter, but it must not campaign
 	default:
 		w.mustStart(id, func(c *Config) { c.Join = []string{token} })
 	}
-	w.net.acceptDials() // a stalled join goes on
+	w.net.acceptDials() // joinUntil stalls a join by refusing dials, so this lets it go on
 	w.awaitVoter(id)
 }
 
@@ -144,33 +148,34 @@ func (w *world) checkNotCounted(empty string) {
 	w.crash(w.away.id)
 }
 
-// comeBack ends the absence of the node that missed the replacements. It must catch up if it still knows the key of a
-// member.
+// comeBack ends the absence of the node that was down or isolated while members were replaced. A replacement has a new
+// key, which this node trusts only if a member that it knows confirms it. So the node must catch up if one such member
+// is left, and otherwise must refuse the leader.
 func (w *world) comeBack() {
 	id := w.away.id
-	missed := w.node(w.resolve("leader")).group().raft().LastIndex()
+	leaderLastIndex := w.node(w.resolve("leader")).group().raft().LastIndex()
 	w.net.heal()
-	if w.node(id) == nil {
+	if w.node(id) == nil { // it was down, and not only isolated
 		w.mustStart(id, nil)
 	}
-	if len(w.away.knows) > 0 {
+	if len(w.away.knownMembers) > 0 {
 		w.awaitCaughtUp(id)
 		return
 	}
 
 	// All members that it knew were replaced. It must refuse their log and say why, and is then replaced too.
 	time.Sleep(2 * downAfter)
-	if w.groupOf(id).raft().LastIndex() >= missed {
+	if w.groupOf(id).raft().LastIndex() >= leaderLastIndex {
 		w.errorf("%s follows a leader whose key nobody has confirmed", id)
 	}
 	if w.warning("node="+id, "no member that answers") == "" {
 		w.errorf("%s does not say why it refuses the others", id)
 	}
-	w.replace(id, "dead")
+	w.replace(id, "dead") // a plain replacement, as for a dead machine
 }
 
-// checkAdvice looks for a refusal that advises a reset. The refusing node may be the one that is behind.
-func (w *world) checkAdvice() {
+// checkNoResetAdvised looks for a refusal that advises a reset. The refusing node may be the one that is behind.
+func (w *world) checkNoResetAdvised() {
 	for _, refusal := range []string{"refused a connection", "a peer refused this node"} {
 		if line := w.warning(refusal, "todod reset"); line != "" {
 			w.errorf("a node advises resetting another one: %s", line)

@@ -43,39 +43,41 @@ var stageSteps = map[string][]string{
 
 // rollback is a story in which a copy of a member's folder is started later, and the leader then dies while others lag.
 type rollback struct {
-	size   int    // of the cluster, with the copied member
-	stage  string // at which the folder is copied
-	step   string // of that stage, if it has steps
-	byFlag bool   // the original joins by --join, and not by the command
-	before int    // the writes before the original joins
+	size             int    // of the cluster, with the copied member
+	writesBeforeJoin int    // of the original
+	copyStage        string // the stage of the original's life at which its folder is copied
+	copyStep         string // of that stage, if it has steps
+	joinsAtStart     bool   // the original and the copy get their tokens by --join, and not by 'todod join'
+	lagCause         string // how the lagging members miss writes: "down", "cut off", or down and then on a "slow link"
 
-	beside  bool   // the copy runs on another machine, while the original keeps running
-	rejoins string // the token with which the copy joins again: "none", "plain" or "replace"
-	lag     string // how the lagging members miss writes: "down", "cut off", or down and then on a "slow link"
-	starves string // the step from which the copy gets no more of the log, "start", or "never"
-	pause   time.Duration
+	onSecondMachine     bool   // the copy runs on another machine, while the original keeps running
+	rejoinToken         string // the token with which the copy joins again: "none", "plain" or "replace"
+	withholdLogFrom     string // the step from which the copy gets no more of the log, "start", or "never"
+	waitAfterCopyStarts time.Duration
 }
 
-// newRollback draws a story in which an old copy of a member's folder is started. The seed itself counts through the 6
-// stages of the copy, its 2 places and its 3 kinds of token, so 36 consecutive seeds have each combination.
+// newRollback draws a story in which an old copy of a member's folder is started, while other members lag. Three
+// choices are counted from the seed instead of drawn: the stage of the member's life at which the folder is copied (6),
+// the machine of the copy (2), and its token (3). So 36 consecutive seeds have each combination.
 func newRollback(seed uint64) rollback {
 	r := rand.New(rand.NewPCG(seed, 4))
 	pick := func(of ...string) string { return of[r.IntN(len(of))] }
 
 	story := rollback{
-		size:    []int{3, 3, 3, 5}[r.IntN(4)],
-		stage:   rollbackStages[seed%6],
-		before:  []int{1, 10, 150}[r.IntN(3)], // writes before the member joins
-		beside:  seed/6%2 == 1,                // on another machine, or in the original's place
-		rejoins: []string{"none", "plain", "replace"}[(seed+seed/12)%3],
-		lag:     pick("down", "cut off", "slow link"),
-		starves: pick("start", "join: accepted", "log: stored", "never"), // from when the copy gets no log
-		pause:   time.Second + time.Duration(r.IntN(2000))*time.Millisecond,
+		size:                []int{3, 3, 3, 5}[r.IntN(4)],
+		copyStage:           rollbackStages[seed%6],
+		writesBeforeJoin:    []int{1, 10, 150}[r.IntN(3)],
+		onSecondMachine:     seed/6%2 == 1, // or in the original's place
+		rejoinToken:         []string{"none", "plain", "replace"}[(seed+seed/12)%3],
+		lagCause:            pick("down", "cut off", "slow link"),
+		withholdLogFrom:     pick("start", "join: accepted", "log: stored", "never"),
+		waitAfterCopyStarts: time.Second + time.Duration(r.IntN(2000))*time.Millisecond,
 	}
-	if steps := stageSteps[story.stage]; steps != nil {
-		story.step = pick(steps...)
+	if steps := stageSteps[story.copyStage]; steps != nil { // some stages are reached at one of several steps in the node
+		story.copyStep = pick(steps...)
 	}
-	story.byFlag = story.stage != stageUnused && r.IntN(2) == 0 // a node started with --join is never unused
+	// The stage "unused" is a new cluster of one before it joins. A node that starts with --join skips that stage.
+	story.joinsAtStart = story.copyStage != stageUnused && r.IntN(2) == 0
 	return story
 }
 
@@ -105,15 +107,23 @@ func TestRollbacks_Slow(t *testing.T) {
 // which would lose acknowledged writes.
 func TestRolledBackMachineDoesNotVote(t *testing.T) {
 	for name, story := range map[string]rollback{
-		"the image from before the join": {stage: stageUnused, rejoins: "replace", starves: "join: accepted"},
-		"a second clone of a card":       {stage: stageUnused, rejoins: "plain", beside: true},
-		"an image that was asking":       {stage: stageAsking, step: "join: started", starves: "join: accepted"},
-		"an image with an empty log":     {stage: stageAccepted, step: "join: member", starves: "start"},
+		"the image from before the join": {
+			copyStage: stageUnused, rejoinToken: "replace", withholdLogFrom: "join: accepted",
+		},
+		"a second clone of a card": {
+			copyStage: stageUnused, rejoinToken: "plain", onSecondMachine: true,
+		},
+		"an image that was asking": {
+			copyStage: stageAsking, copyStep: "join: started", withholdLogFrom: "join: accepted",
+		},
+		"an image with an empty log": {
+			copyStage: stageAccepted, copyStep: "join: member", withholdLogFrom: "start",
+		},
 	} {
 		story.size = 3
-		story.before = 1
-		story.lag = "slow link"
-		story.pause = time.Second
+		story.writesBeforeJoin = 1
+		story.lagCause = "slow link"
+		story.waitAfterCopyStarts = time.Second
 		t.Run(name, story.run)
 	}
 }
@@ -122,61 +132,64 @@ func TestRolledBackMachineDoesNotVote(t *testing.T) {
 type rollbackRun struct {
 	*sim
 	rollback
-	id      string   // of the copied member
-	key     string   // the folder ID of that member
-	machine string   // on which the copy runs
-	image   string   // the copied folder
-	lagging []string // so many members that the copy's vote would make a majority with them
-	starve  sync.Once
+	memberID     string   // of the copied member, and also the name of the original's machine
+	memberKey    string   // the folder ID of that member
+	copyMachine  string   // on which the copy runs
+	image        string   // the path of the copied folder
+	lagging      []string // so many members that the copy's vote would make a majority with them
+	withholdOnce sync.Once
 }
 
-// run plays the story. An old copy of a member's folder must not act as that member, and no acknowledged write may be
-// lost.
+// run plays a story in which an old copy of a member's folder is started. The copy lacks the member's later votes and
+// log entries. So it must not act as that member, and no acknowledged write may be lost.
 func (story rollback) run(t *testing.T) {
 	t.Logf("the story: %+v", story)
 	synctest.Test(t, func(t *testing.T) {
 		dir := memoryDir(t)
-		r := &rollbackRun{sim: newSim(t), rollback: story, id: fmt.Sprint("n", story.size)}
+		r := &rollbackRun{sim: newSim(t), rollback: story, memberID: fmt.Sprint("n", story.size)}
 		r.dir, r.image = dir, filepath.Join(dir, "image")
 
 		// The last member joins, and its folder is copied. It then stores writes that some members miss.
 		r.startCluster(r.size - 1)
-		r.mustAddEntries("n1", r.before)
-		r.liveOriginal()
+		r.mustAddEntries("n1", r.writesBeforeJoin)
+		r.joinAndCopyOriginal()
 		r.letMembersLag()
 
-		// The copy starts.
-		stopWatching := r.watchAddress()
-		r.startImage()
-		time.Sleep(r.pause)
+		// The copy starts, and must not take over the place of the member.
+		stopWatching := r.watchForTakeover()
+		r.startCopy()
+		time.Sleep(r.waitAfterCopyStarts)
 		stopWatching()
-		r.checkJoin()
+		r.checkNotJoinedWithOldKey()
 
-		// With the vote of the copy, the lagging members would have a majority.
+		// The up-to-date members go down for a while. With the vote of the copy, the lagging ones would have a majority.
 		r.loseLeader()
+
+		// An operator repairs the cluster, and all acknowledged writes must still be there.
 		r.followAdvice()
 		r.checkAckedWrites()
 	})
 }
 
-// liveOriginal lets the node r.id, the original, join and work. It copies the node's folder once, at the story's stage.
-// Some stages are reached at a named step inside the node, where a hook takes the copy.
-func (r *rollbackRun) liveOriginal() {
+// joinAndCopyOriginal lets the last member, the original, join the cluster and store writes. It copies the node's
+// folder once, at the stage of its life that the story names. Some stages are reached at a named step inside the node,
+// where a hook takes the copy.
+func (r *rollbackRun) joinAndCopyOriginal() {
 	var once sync.Once
 	takeImage := func() {
 		once.Do(func() {
-			if err := copyRunningFolder(r.image, filepath.Join(r.dataDir(r.id), r.id)); err != nil {
-				r.t.Errorf("copy the folder of %s: %v", r.id, err)
+			if err := copyRunningFolder(r.image, filepath.Join(r.dataDir(r.memberID), r.memberID)); err != nil {
+				r.t.Errorf("copy the folder of %s: %v", r.memberID, err)
 			}
 		})
 	}
-	var joining atomic.Bool // the cluster of one passes some of the steps too
+	var joining atomic.Bool // before its join, the node runs alone and passes some of the same steps
 	copyAtStep := func(c *Config) {
 		c.step = func(_ context.Context, at string) {
 			if at == "join: started" {
 				joining.Store(true)
 			}
-			if at == r.step && joining.Load() {
+			if at == r.copyStep && joining.Load() {
 				takeImage()
 			}
 		}
@@ -184,68 +197,68 @@ func (r *rollbackRun) liveOriginal() {
 
 	// The node joins at its start, as with --join, or after it has run alone.
 	token := r.joinToken("n1")
-	if r.byFlag {
-		r.mustStart(r.id, func(c *Config) {
+	if r.joinsAtStart {
+		r.mustStart(r.memberID, func(c *Config) {
 			copyAtStep(c)
 			c.Join = []string{token}
 		})
 	} else {
-		r.mustStart(r.id, copyAtStep)
-		r.await(r.id+" to lead itself", func() bool { return r.groupOf(r.id).Leadership() != nil })
-		if r.stage == stageUnused {
+		r.mustStart(r.memberID, copyAtStep)
+		r.await(r.memberID+" to lead itself", func() bool { return r.groupOf(r.memberID).Leadership() != nil })
+		if r.copyStage == stageUnused {
 			takeImage()
 		}
-		if err := r.node(r.id).JoinGroup(r.t.Context(), token); err != nil {
-			r.t.Fatalf("the first join of %s: %v", r.id, err)
+		if err := r.node(r.memberID).JoinGroup(r.t.Context(), token); err != nil {
+			r.t.Fatalf("the first join of %s: %v", r.memberID, err)
 		}
 	}
-	r.awaitVoter(r.id)
-	r.key = r.node(r.id).identity().Folder
-	r.makeLeader("n1")
+	r.awaitVoter(r.memberID)
+	r.memberKey = r.node(r.memberID).identity().Folder
+	r.makeLeader("n1") // the rest of the story takes n1 for the leader
 
 	// These stages come after the join.
-	switch r.stage {
+	switch r.copyStage {
 	case stageVoting:
 		takeImage()
 	case stageRepairing: // a damaged replica makes the node fetch a new one
-		r.crash(r.id)
-		if err := os.WriteFile(r.replicaPath(r.id), []byte("no bolt file"), 0o600); err != nil {
+		r.crash(r.memberID)
+		if err := os.WriteFile(r.replicaPath(r.memberID), []byte("no bolt file"), 0o600); err != nil {
 			r.t.Fatal(err)
 		}
-		r.mustStart(r.id, copyAtStep)
+		r.mustStart(r.memberID, copyAtStep)
 	}
 
-	r.mustAddEntries("n1", 3)
+	r.mustAddEntries("n1", 3) // the copy lacks these writes
 	r.awaitEqualReplicas()
 	time.Sleep(2 * pingEvery) // all members see that the original is ahead of the copy
 }
 
-// letMembersLag makes the largest possible minority, from n2 on, miss some acknowledged writes. The original, whose
-// folder was copied, is thus needed for their majority. On a "slow link" the minority returns, but a backlog keeps it
-// behind.
+// letMembersLag makes the largest possible minority, from n2 on, miss some acknowledged writes. One more vote would let
+// them elect a leader without these writes, and an old copy of another member's folder might give it. The minority is
+// cut off or down. With the cause "slow link" it restarts, but a backlog keeps it behind.
 func (r *rollbackRun) letMembersLag() {
 	for i := range r.size / 2 {
 		id := fmt.Sprint("n", 2+i)
 		r.lagging = append(r.lagging, id)
-		if r.lag == "cut off" {
+		if r.lagCause == "cut off" {
 			r.isolate(id)
 		} else {
 			r.crash(id)
 		}
 	}
 
-	if r.lag == "slow link" {
-		r.addBacklog()
+	if r.lagCause == "slow link" {
+		r.addBacklog() // large writes, which take many seconds on that link
 	}
 	r.mustAddEntries("n1", 3)
 
-	if r.lag == "slow link" { // the leader keeps its majority without the original
+	if r.lagCause == "slow link" { // they return, so that the leader n1 keeps a majority if the original stops
 		r.limitBandwidth([]string{"n1"}, r.lagging, megabit, time.Millisecond)
 		for _, id := range r.lagging {
 			r.mustStart(id, nil)
 		}
 	}
-	time.Sleep(2 * pingEvery)
+	time.Sleep(2 * pingEvery) // pings tell the members how far the others have got
 }
 
 // addBacklog writes 1.5 MB, for which a link of 1 Mbit/s needs 12 s.
@@ -259,17 +272,21 @@ func (r *rollbackRun) addBacklog() {
 	}
 }
 
-// watchAddress checks, until stop is called, that the leader never records another address for the key of the member
-// r.id. That would mean that a copy of its folder on another machine has taken the member over.
-func (r *rollbackRun) watchAddress() (stop func()) {
+// watchForTakeover checks, until stop is called, that the leader never records another address for the key of the
+// copied member. That would mean that a copy of its folder on another machine has taken the member over. A new key at a
+// new address is a proper replacement.
+func (r *rollbackRun) watchForTakeover() (stop func()) {
 	leader := r.groupOf("n1")
 	ctx, cancel := context.WithCancel(r.t.Context())
 	var watcher sync.WaitGroup
 
 	watcher.Go(func() {
 		for ; ctx.Err() == nil; time.Sleep(10 * time.Millisecond) {
-			if m, _, _ := leader.replica.Member(r.id); m.Folder == r.key && m.Raft != r.id+":70" {
-				r.t.Errorf("two machines share the member %s: its address has changed to %s", r.id, m.Raft)
+			m, _, _ := leader.replica.Member(r.memberID)
+			hasOldKey := m.Folder == r.memberKey
+			hasMoved := m.Raft != raftAddrOf(r.memberID)
+			if hasOldKey && hasMoved {
+				r.t.Errorf("two machines share the member %s: its address has changed to %s", r.memberID, m.Raft)
 				return
 			}
 		}
@@ -280,95 +297,113 @@ func (r *rollbackRun) watchAddress() (stop func()) {
 	}
 }
 
-// startImage starts the old copy of the member's folder, and lets it join again if the story gives it a token.
-func (r *rollbackRun) startImage() {
-	token := ""
-	switch r.rejoins {
+// startCopy starts a node on the old copy of the member's folder. If the story gives the copy a token, the copy also
+// tries to join the cluster again.
+func (r *rollbackRun) startCopy() {
+	token := "" // the copy does not try to join
+	switch r.rejoinToken {
 	case "plain":
 		token = r.joinToken("n1")
 	case "replace":
-		token = r.replacementToken("n1", r.id)
+		token = r.replacementToken("n1", r.memberID)
 	}
 
-	// The copy runs on a second machine beside the original, or in the original's place.
-	r.machine = r.id + "b"
-	if !r.beside {
-		r.machine = r.id
-		r.crash(r.id)
+	r.installCopy()
+	if r.joinsAtStart || token == "" { // no join command follows the start
+		r.bootCopy(token)
+		return
+	}
+
+	const noTokenAtStart = ""
+	copied := r.bootCopy(noTokenAtStart)
+	time.Sleep(downAfter) // a copy that was made during a join resumes that join, and has its answer by now
+	ctx, cancel := context.WithTimeout(r.t.Context(), 3*downAfter)
+	defer cancel()
+	// The join may fail, or succeed with a new key that the copy makes for it. Both are safe. Only a join with the
+	// member's own key would be wrong, which the caller checks for a copy from before the member's join.
+	_ = copied.JoinGroup(ctx, token)
+}
+
+// installCopy puts the old copy of the member's folder on a machine. That is either a second machine, while the
+// original keeps running, or the original's own machine, which is crashed and erased first.
+func (r *rollbackRun) installCopy() {
+	if r.onSecondMachine {
+		r.copyMachine = r.memberID + "b"
+	} else {
+		r.copyMachine = r.memberID
+		r.crash(r.memberID)
 	}
 	r.emptyMachine()
-	if err := os.Rename(r.image, filepath.Join(r.dataDir(r.machine), r.id)); err != nil {
+	if err := os.Rename(r.image, filepath.Join(r.dataDir(r.copyMachine), r.memberID)); err != nil {
 		r.t.Fatal(err)
 	}
+}
 
-	// From the step r.starves on, the copy gets no log entries, so it cannot catch up.
-	if r.starves == "start" {
-		r.withholdLog(r.machine)
+// bootCopy starts the machine that holds the old copy of the member's folder, with token in --join unless it is empty.
+// The story may withhold the log from the copy, from its start or from a named step of the node on. The copy then stays
+// outdated, which makes its vote dangerous.
+func (r *rollbackRun) bootCopy(token string) *Node {
+	if r.withholdLogFrom == "start" {
+		r.withholdLog(r.copyMachine)
 	}
-	r.mustStart(r.machine, func(c *Config) {
-		c.ID = r.id
-		if r.byFlag && token != "" {
+	r.mustStart(r.copyMachine, func(c *Config) {
+		c.ID = r.memberID
+		if token != "" {
 			c.Join = []string{token}
 		}
 		c.step = func(_ context.Context, at string) {
-			if at == r.starves {
-				r.starve.Do(func() { r.withholdLog(r.machine) })
+			if at == r.withholdLogFrom {
+				r.withholdOnce.Do(func() { r.withholdLog(r.copyMachine) })
 			}
 		}
 	})
 
-	copied := r.node(r.machine)
-	go func() { // a real process ends when its node exits
+	copied := r.node(r.copyMachine)
+	go func() { // a real process ends when its node exits, which closes its connections
 		select {
 		case <-copied.Done():
-			r.net.kill(r.machine + ":70")
-		case <-copied.ctx.Done():
+			r.net.kill(raftAddrOf(r.copyMachine))
+		case <-copied.ctx.Done(): // the test has stopped the node
 		}
 	}()
-	if r.byFlag || token == "" { // no join command is needed
-		return
-	}
-
-	time.Sleep(downAfter) // a copy that was asking to join has its answer by now
-	ctx, cancel := context.WithTimeout(r.t.Context(), 3*downAfter)
-	defer cancel()
-	_ = copied.JoinGroup(ctx, token) // a refusal is as safe as a new key
+	return copied
 }
 
-// checkJoin checks that a copy from before the join was not accepted with the key of the member.
-func (r *rollbackRun) checkJoin() {
-	if r.stage != stageUnused && r.stage != stageAsking {
+// checkNotJoinedWithOldKey checks that a copy from before the join was not accepted with the key of the member.
+func (r *rollbackRun) checkNotJoinedWithOldKey() {
+	if r.copyStage != stageUnused && r.copyStage != stageAsking {
 		return
 	}
-	copied := r.node(r.machine)
-	if copied.clusterName() == r.node("n1").clusterName() && copied.identity().Folder == r.key {
-		r.t.Errorf("the copy has joined as the member that %s was", r.id)
+	copied := r.node(r.copyMachine)
+	if copied.clusterName() == r.node("n1").clusterName() && copied.identity().Folder == r.memberKey {
+		r.t.Errorf("the copy has joined as the member that %s was", r.memberID)
 	}
 }
 
 func (r *rollbackRun) emptyMachine() {
-	if err := os.RemoveAll(r.dataDir(r.machine)); err != nil {
+	if err := os.RemoveAll(r.dataDir(r.copyMachine)); err != nil {
 		r.t.Fatal(err)
 	}
-	if err := os.MkdirAll(r.dataDir(r.machine), 0o700); err != nil {
+	if err := os.MkdirAll(r.dataDir(r.copyMachine), 0o700); err != nil {
 		r.t.Fatal(err)
 	}
 }
 
-// loseLeader leaves only the old copy (on r.machine) and the lagging members running for a while. If a lagging member
-// wins an election, it must have all acknowledged writes.
+// loseLeader crashes the leader and all other up-to-date members for a while. Only the old copy of a member's folder
+// and the lagging members remain, which together would be a majority. If a lagging member wins an election, it must
+// have all acknowledged writes.
 func (r *rollbackRun) loseLeader() {
 	var dead []string
 	for _, id := range r.running() {
-		isRemoved := r.node(id).folder.CurrentPhase() == datadir.Removed
-		if id != r.machine && !isRemoved && !slices.Contains(r.lagging, id) {
+		isRemoved := r.node(id).folder.CurrentPhase() == datadir.Removed // the original, if the copy replaced it
+		if id != r.copyMachine && !isRemoved && !slices.Contains(r.lagging, id) {
 			r.crash(id)
 			dead = append(dead, id)
 		}
 	}
 
 	// End all faults among the remaining nodes, and give them time for an election.
-	r.starve.Do(func() {}) // uses up the Once, so that the log is not withheld from the copy later
+	r.withholdOnce.Do(func() {}) // disarms the hook that would withhold the log from the copy at a later step
 	r.net.heal()
 	for _, id := range r.lagging {
 		if r.node(id) == nil {
@@ -402,8 +437,9 @@ func (r *rollbackRun) wantAcknowledged(leader string) {
 	}
 }
 
-// followAdvice checks that no node has exited without reason, and then repairs the cluster as an operator would. In the
-// end all members must vote, and the copied member r.id must accept a write.
+// followAdvice ends a story in which an old copy of a member's folder was started. It checks that no node has exited
+// but the copy, or an original that the copy has replaced. It then repairs the cluster as an operator would. In the end
+// all members must vote, and the member that was copied must accept a write.
 func (r *rollbackRun) followAdvice() {
 	for _, id := range r.running() {
 		if why := r.node(id).Err(); why != nil && !r.mayExit(id, why) {
@@ -411,28 +447,28 @@ func (r *rollbackRun) followAdvice() {
 		}
 	}
 
-	if r.beside { // the copy ran on a second machine, which is now turned off
-		if r.isMember(r.id) && r.isMember(r.machine) {
-			r.t.Fatalf("both machines run as the member %s\n%s", r.id, r.describe())
+	if r.onSecondMachine { // the copy ran on a second machine, which is now turned off
+		if r.isMember(r.memberID) && r.isMember(r.copyMachine) {
+			r.t.Fatalf("both machines run as the member %s\n%s", r.memberID, r.describe())
 		}
-		r.crash(r.machine)
+		r.crash(r.copyMachine)
 	}
-	if !r.isMember(r.id) { // it was refused or replaced, so it joins again with an empty folder
-		token := r.discardMachine(r.id)
-		r.mustStart(r.id, func(c *Config) { c.Join = []string{token} })
+	if !r.isMember(r.memberID) { // it was refused or replaced, so it joins again with an empty folder
+		token := r.discardMachine(r.memberID)
+		r.mustStart(r.memberID, func(c *Config) { c.Join = []string{token} })
 	}
 
-	r.awaitVoter(r.id)
+	r.awaitVoter(r.memberID)
 	r.awaitVoters(r.size)
-	r.mustAddEntries(r.id, 1)
+	r.mustAddEntries(r.memberID, 1)
 }
 
 // mayExit reports whether the node on a machine has a reason to exit.
 func (r *rollbackRun) mayExit(machine string, why *nodeerr.Exit) bool {
-	if machine == r.machine {
+	if machine == r.copyMachine {
 		return why.Code == nodeerr.ExitFolderRefused
 	}
-	return machine == r.id && r.rejoins == "replace" && r.node(machine).folder.CurrentPhase() == datadir.Removed
+	return machine == r.memberID && r.rejoinToken == "replace" && r.node(machine).folder.CurrentPhase() == datadir.Removed
 }
 
 // isMember reports whether the node on a machine runs as a member of the story's cluster.

@@ -8,9 +8,9 @@ import (
 
 // simLink is one direction of a link with little bandwidth. All connections share its queue, so heartbeats wait in it too.
 type simLink struct {
-	rate  int // bytes a second
-	delay time.Duration
-	empty time.Time // when the queue is empty
+	bytesPerSecond int
+	delay          time.Duration
+	queueEmptyAt   time.Time
 }
 
 const (
@@ -23,30 +23,32 @@ const (
 func (s *sim) limitBandwidth(from, to []string, rate int, delay time.Duration) {
 	s.net.mu.Lock()
 	defer s.net.mu.Unlock()
-	link := &simLink{rate: rate, delay: delay, empty: time.Now()}
+	link := &simLink{bytesPerSecond: rate, delay: delay, queueEmptyAt: time.Now()}
 	for _, a := range from {
 		for _, b := range to {
-			s.net.narrow[[2]string{a + ":70", b + ":70"}] = link
+			s.net.slowLinks[[2]string{raftAddrOf(a), raftAddrOf(b)}] = link
 		}
 	}
 }
 
-// write sends data over the link in packets, and blocks while the queue is full. The caller holds net.mu.
+// write sends data of the connection c over a link with limited bandwidth. Each packet waits in the link's queue for
+// the packets before it. write blocks while the queue holds more than simQueue of sending time. The caller holds
+// net.mu, which is released during that wait.
 func (l *simLink) write(c *simConn, b []byte) (int, error) {
 	for data := range slices.Chunk(b, simPacket) {
-		if excess := time.Until(l.empty) - simQueue; excess > 0 {
+		if excess := time.Until(l.queueEmptyAt) - simQueue; excess > 0 {
 			c.net.mu.Unlock()
 			time.Sleep(excess)
 			c.net.mu.Lock()
 		}
-		if c.closed || c.broken || deadlinePassed(c.wrBy) {
+		if c.closed || c.broken || deadlinePassed(c.writeDeadline) {
 			return 0, net.ErrClosed
 		}
 
 		const headerBytes = 64
-		sendTime := time.Duration(len(data)+headerBytes) * time.Second / time.Duration(l.rate)
-		leavesIn := max(time.Until(l.empty), 0) + sendTime // after the packets that are queued already
-		l.empty = time.Now().Add(leavesIn)
+		sendTime := time.Duration(len(data)+headerBytes) * time.Second / time.Duration(l.bytesPerSecond)
+		leavesIn := max(time.Until(l.queueEmptyAt), 0) + sendTime // after the packets that are queued already
+		l.queueEmptyAt = time.Now().Add(leavesIn)
 		c.peer.receive(data, leavesIn+l.delay)
 	}
 	return len(b), nil

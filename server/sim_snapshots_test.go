@@ -31,7 +31,8 @@ func startWithTruncatedLogs(t *testing.T, size int) *sim {
 }
 
 // startWithSlowSnapshots starts a cluster of three that truncates its logs often and sends snapshots slowly. The node
-// away is down, and needs a snapshot. Writers run until stop is called.
+// away is down, and has missed more than the leader's log keeps, so it needs a snapshot. Writers run until stop is
+// called.
 func startWithSlowSnapshots(t *testing.T) (s *sim, away string, stop func()) {
 	t.Helper()
 	s = newSim(t)
@@ -40,17 +41,21 @@ func startWithSlowSnapshots(t *testing.T) (s *sim, away string, stop func()) {
 		dial := c.Dial
 		c.Dial = func(ctx context.Context, addr string) (net.Conn, error) {
 			conn, err := dial(ctx, addr)
-			return &hookConn{Conn: conn, onLargeWrite: func() { time.Sleep(snapshotSilence / 2) }}, err
+			// Only a snapshot makes large writes. Each pause is too short for the transfer to count as silent.
+			pause := func() { time.Sleep(snapshotSilence / 2) }
+			return &hookConn{Conn: conn, onLargeWrite: pause}, err
 		}
 	}
 
 	s.startCluster(3)
 	away = s.followers()[0]
-	time.Sleep(time.Second) // the log is held for a minute for a node that dies before it has caught up
+	// Let it catch up first. If it died before that, the leader would delay truncation for a minute.
+	time.Sleep(time.Second)
 	s.crash(away)
 	s.addAtLeader(500)
 	s.await("the log to be truncated", func() bool { return first(s.leader().group().logs().FirstIndex()) > 300 })
-	return s, away, s.startWriters(4)
+	const writers = 4
+	return s, away, s.startWriters(writers)
 }
 
 // startWithDivergentLog creates a cluster of three whose first leader, n1, crashed after it had appended entries alone
@@ -61,11 +66,12 @@ func startWithDivergentLog(t *testing.T) (s *sim, old string) {
 }
 
 // divergeLeader starts a cluster of three, and leaves its first leader down with log entries that no other node has. It
-// returns that node.
+// returns that node. The new leader has truncated the entries that both share, so only a snapshot can repair the old
+// leader's log.
 func (s *sim) divergeLeader() (old string) {
 	t := s.t
 	t.Helper()
-	s.keepShortLogs()
+	s.keepShortLogs() // a snapshot leaves simTrailing entries
 	s.startCluster(3)
 	s.awaitEqualReplicas()
 	old = s.resolve("leader")
@@ -100,8 +106,9 @@ func (s *sim) divergeLeader() (old string) {
 	return old
 }
 
-// interruptSnapshot stops the next snapshot in the middle, as when the leader's machine loses power. It returns the isolated
-// leader and the follower that waits for the rest.
+// interruptSnapshot starts a cluster of three in which a follower needs a snapshot, and stops the transfer in the
+// middle, as when the leader's machine loses power. It returns the isolated leader and the follower that waits for the
+// rest.
 func interruptSnapshot(t *testing.T, s *sim) (leader, behind string) {
 	t.Helper()
 	var armed atomic.Bool
@@ -121,11 +128,12 @@ func interruptSnapshot(t *testing.T, s *sim) (leader, behind string) {
 		}
 	}
 
-	// A follower misses more entries than the leader's log keeps.
+	// A follower misses more entries than the trailingLogs that the leader's log keeps after a snapshot.
 	s.startCluster(3)
 	leader = s.resolve("leader")
 	behind = s.followers()[0]
-	time.Sleep(time.Second) // the log is held for a minute for a node that dies before it has caught up
+	// Let it catch up first. If it died before that, the leader would delay truncation for a minute.
+	time.Sleep(time.Second)
 	s.crash(behind)
 	s.mustAddEntries(leader, trailingLogs+300)
 	s.awaitEqualReplicas()

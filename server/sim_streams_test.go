@@ -50,7 +50,8 @@ func (st *stream) run(ctx context.Context, s *sim, since uint64) {
 	}
 }
 
-// follow collects events until there is an error, and returns the rev that it reached.
+// follow collects the changes that the node n applies after the revision since, as a client of its change feed would.
+// It ends when ctx ends or the node fails, and returns the last revision that it got, from which the stream can resume.
 func (st *stream) follow(ctx context.Context, n *Node, since uint64) uint64 {
 	for {
 		const allLists, maxBytes = "", 1 << 20
@@ -66,7 +67,7 @@ func (st *stream) follow(ctx context.Context, n *Node, since uint64) uint64 {
 		}
 		st.mu.Unlock()
 
-		if len(changes) == 0 { // wait until the node has a newer state
+		if len(changes) == 0 { // block until the node's window, its range of available revisions, has changed
 			if _, err := n.Window(ctx, window); err != nil {
 				return since
 			}
@@ -74,14 +75,16 @@ func (st *stream) follow(ctx context.Context, n *Node, since uint64) uint64 {
 	}
 }
 
-// compare returns an error unless the events are the committed changes of a view, in order and without a gap.
+// compare returns an error unless the events that the stream has received are exactly the committed changes in v, from
+// the first event on, in order and without a gap. The stream may lack the newest changes.
 func (st *stream) compare(v *fsm.View) error {
 	got := st.events()
 	if len(got) == 0 {
 		return nil
 	}
 	const allLists, maxBytes = "", 1 << 30
-	committed, _, _ := v.Changes(allLists, got[0].rev-1, len(got), maxBytes)
+	beforeFirst := got[0].rev - 1
+	committed, _, _ := v.Changes(allLists, beforeFirst, len(got), maxBytes)
 	for i, e := range got {
 		if i >= len(committed) {
 			return fmt.Errorf("a stream at %s got %s, which was never committed", st.node, e.text)

@@ -37,7 +37,8 @@ type sim struct {
 	next    atomic.Int64
 }
 
-// newSim returns a sim without nodes, which is closed when the test ends. SIM_LOG=1 shows the logs of its nodes.
+// newSim returns a simulated cluster without nodes, which is closed when the test ends. SIM_LOG=1 shows the logs of its
+// nodes.
 func newSim(t *testing.T) *sim {
 	level := slog.LevelError + 4 // above all levels, so nothing is logged
 	if os.Getenv("SIM_LOG") != "" {
@@ -56,6 +57,9 @@ func newSim(t *testing.T) *sim {
 	t.Cleanup(s.close)
 	return s
 }
+
+// raftAddrOf returns the address at which a simulated host listens for its peers. Its clients use port 80.
+func raftAddrOf(host string) string { return host + ":70" }
 
 // close ends the faults of the network and the delays, and closes the running nodes.
 func (s *sim) close() {
@@ -105,17 +109,18 @@ func (s *sim) hostOf(id string) string {
 // moveToHosts gives stopped nodes the addresses of other hosts. Their old addresses stop answering.
 func (s *sim) moveToHosts(hosts map[string]string) {
 	for id := range hosts {
-		s.net.reroute(s.hostOf(id)+":70", "")
+		s.net.reroute(raftAddrOf(s.hostOf(id)), "")
 	}
 	s.mu.Lock()
 	maps.Copy(s.host, hosts)
 	s.mu.Unlock()
 	for id, host := range hosts {
-		s.net.reroute(host+":70", id+":70")
+		s.net.reroute(raftAddrOf(host), raftAddrOf(id))
 	}
 }
 
-// start starts or restarts a node on the simulated network. s.set and then set change its Config, unless they are nil.
+// start starts or restarts a node on the simulated network, with a fake disk and a clock that tests can shift. Two
+// optional functions change its Config: first s.set, which applies to all nodes, and then set.
 func (s *sim) start(id string, set func(*Config)) (*Node, error) {
 	s.mu.Lock()
 	if s.skew[id] == nil { // the first start; the clock's offset and the disk outlast restarts
@@ -125,15 +130,15 @@ func (s *sim) start(id string, set func(*Config)) (*Node, error) {
 	skew, disk := s.skew[id], s.disks[id]
 	s.mu.Unlock()
 
-	host := s.hostOf(id)
+	host := s.hostOf(id) // a node that has moved advertises its new host, which the network routes to its listener
 	cfg := Config{
-		ID: id, Data: filepath.Join(s.dir, id), AdvertiseHTTP: host + ":80", AdvertiseRaft: host + ":70",
+		ID: id, Data: filepath.Join(s.dir, id), AdvertiseHTTP: host + ":80", AdvertiseRaft: raftAddrOf(host),
 		Insecure: true, Logger: s.log, NoSync: true, Version: "test", MarkInterval: s.markEvery, ScrubInterval: s.scrubEvery,
 		disk:     disk,
 		delay:    disk.awaitSyncs,
-		Listener: s.net.listen(id + ":70"),
+		Listener: s.net.listen(raftAddrOf(id)),
 		Lookup:   s.net.lookup,
-		Dial:     s.dialFrom(id + ":70"),
+		Dial:     s.dialFrom(raftAddrOf(id)),
 		Now:      func() time.Time { return time.Now().Add(time.Duration(skew.Load())) },
 	}
 	for _, set := range []func(*Config){s.set, set} {
@@ -144,7 +149,7 @@ func (s *sim) start(id string, set func(*Config)) (*Node, error) {
 
 	n, err := Open(cfg)
 	if err != nil {
-		s.net.kill(id + ":70") // closes the listener
+		s.net.kill(raftAddrOf(id)) // closes the listener
 		return nil, err
 	}
 	s.mu.Lock()
@@ -242,7 +247,7 @@ func (s *sim) leader() (leader *Node) {
 			continue
 		}
 		g := n.group()
-		if g == nil {
+		if g == nil { // it does not run Raft, for example while it joins
 			continue
 		}
 		if l := g.Leadership(); l != nil && l.Term() > newest {
@@ -252,7 +257,9 @@ func (s *sim) leader() (leader *Node) {
 	return leader
 }
 
-// resolve returns the node that a word of a story names: leader, follower, dead, or the name of a node.
+// resolve returns the ID of the node that a word of a story names. "leader" is the leader, and "follower" or "other"
+// the first running node that does not lead. These words wait for a leader. "dead" is the first node that is down. Any
+// other word, such as "n2", is returned as it is, and so is a role that no node has.
 func (s *sim) resolve(word string) string {
 	s.t.Helper()
 	switch word {
@@ -282,7 +289,7 @@ func (s *sim) crash(id string) {
 	s.mu.Lock()
 	delete(s.live, id)
 	s.mu.Unlock()
-	s.net.kill(id + ":70")
+	s.net.kill(raftAddrOf(id))
 	n.closed.Do(func() { // takes the place of Node.Close, which would shut down in order
 		n.cancel()
 		n.tasks.Close()
@@ -300,14 +307,15 @@ func (s *sim) isolate(id string) {
 	var others []string
 	for _, o := range s.ids {
 		if o != id {
-			others = append(others, o+":70")
+			others = append(others, raftAddrOf(o))
 		}
 	}
 	s.mu.Unlock()
-	s.net.cutOff(id+":70", others)
+	s.net.cutOff(raftAddrOf(id), others)
 }
 
-// awaitEqualReplicas waits until every running member has applied the same entries.
+// awaitEqualReplicas waits until there is a leader, and each running member's replica has the same hash as the
+// leader's. Running nodes outside the leader's configuration are ignored.
 func (s *sim) awaitEqualReplicas() {
 	s.t.Helper()
 	s.await("replicas that are equal", func() bool {
@@ -319,7 +327,10 @@ func (s *sim) awaitEqualReplicas() {
 		for _, id := range s.running() {
 			g := s.node(id).group()
 			_, isMember := findServer(conf, id)
-			if isMember && (g == nil || g.replica.Hash() != l.group().replica.Hash()) {
+			if !isMember {
+				continue
+			}
+			if g == nil || g.replica.Hash() != l.group().replica.Hash() { // g is nil while the node still joins
 				return false
 			}
 		}
@@ -327,8 +338,8 @@ func (s *sim) awaitEqualReplicas() {
 	})
 }
 
-// checkAckedWrites waits until the replicas are equal. Each running member must then hold every acknowledged add once,
-// and no refused add.
+// checkAckedWrites waits until the replicas are equal, and compares them with the outcomes that s.add has recorded by
+// unique title. Each running member must hold every acknowledged add once, and no refused add.
 func (s *sim) checkAckedWrites() {
 	s.t.Helper()
 	s.awaitEqualReplicas()

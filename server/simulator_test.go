@@ -45,19 +45,21 @@ const delayedEvery = 5
 // simRuns is the usual number of stories.
 const simRuns = 40
 
-// simulateMany runs the stories of consecutive seeds in parallel, until one fails or simBudget is used up.
+// simulateMany generates stories from consecutive seeds, and runs them in parallel. It stops when one fails, or when
+// the budget is used up. usual is the number of stories unless the environment sets another budget.
 func simulateMany(t *testing.T, usual int64, generate func(seed uint64) *scenario) {
 	runs, until := simBudget(t, usual)
 	seed := testseed.Get(t)
 	defer debug.SetGCPercent(debug.SetGCPercent(400)) // trades memory for speed
 
 	began := time.Now()
-	var finished, answered, next atomic.Int64
+	var claimed, finished atomic.Int64 // stories
+	var answered atomic.Int64          // requests of the clients, in all stories
 	var workers sync.WaitGroup
 	for range runtime.GOMAXPROCS(0) {
 		workers.Go(func() {
 			for !t.Failed() && time.Now().Before(until) {
-				n := next.Add(1)
+				n := claimed.Add(1)
 				if n > runs {
 					return
 				}
@@ -82,7 +84,8 @@ func simulateMany(t *testing.T, usual int64, generate func(seed uint64) *scenari
 // storyTimeout is the real time that a story may take. Most take less than a second.
 const storyTimeout = 2 * time.Minute
 
-// simBudget returns how many stories to run, and until when a new one may start.
+// simBudget returns how many stories to run, and until when a new one may start. By default that is the usual number,
+// within an hour. The environment variables SIM_TIME and SIM_RUNS override these limits.
 func simBudget(t *testing.T, usual int64) (runs int64, until time.Time) {
 	runs, until = usual, time.Now().Add(time.Hour)
 	if testing.Short() { // the race detector takes six times as long
@@ -94,7 +97,8 @@ func simBudget(t *testing.T, usual int64) (runs int64, until time.Time) {
 		if err != nil {
 			t.Fatal("SIM_TIME:", err)
 		}
-		runs, until = 1<<40, time.Now().Add(d) // only the time limits the runs
+		const unlimited = 1 << 40
+		runs, until = unlimited, time.Now().Add(d)
 	}
 	if s := os.Getenv("SIM_RUNS"); s != "" {
 		if runs, err = strconv.ParseInt(s, 10, 64); err != nil {
@@ -111,8 +115,8 @@ type scenario struct {
 	lines []string
 
 	// What happened between the lines "watch" or "trap", and "disarm". The world's stateMu guards both.
-	reached map[crashPoint]int // if not nil: how often each node passed each step
-	trapped bool               // a node was killed at its trap
+	stepPasses    map[crashPoint]int // if not nil: how often each node passed each step
+	trapHasSprung bool               // a node was killed at its trap
 }
 
 // simActions are the possible actions with their weights. WHO is the leader, a follower or any node. sim_faults_test.go
@@ -141,8 +145,8 @@ func newScenario(seed uint64) *scenario {
 	return s
 }
 
-// addFaults appends three to seven random actions to the story, each followed by a pause, and sometimes a special
-// ending.
+// addFaults appends three to seven random actions to the story, such as "crash leader", each followed by a pause. It
+// may then add endings that have checks of their own.
 func (s *scenario) addFaults(r *rand.Rand) {
 	shares := 0
 	for _, d := range simActions {
@@ -172,26 +176,25 @@ func (s *scenario) addFaults(r *rand.Rand) {
 		s.lines = append(s.lines, line, fmt.Sprintf("pass %dms", pauseMS))
 	}
 
-	// The endings: a minority is cut off, and then a log entry of a newer program comes, or a majority loses writes.
-	newer := r.IntN(8) == 0
-	if r.IntN(2) == 0 {
+	endsWithNewerEntry := r.IntN(8) == 0
+	if r.IntN(2) == 0 { // a minority is cut off, in the given way, and the majority must still accept writes
 		who := []string{"leader", "leader", "follower"}[r.IntN(3)]
 		way := []string{"both", "in", "out", "one"}[r.IntN(4)]
 		s.lines = append(s.lines, fmt.Sprintf("minority %s %s", who, way))
 	}
-	if newer {
+	if endsWithNewerEntry { // a log entry of a newer program must stop all members
 		s.lines = append(s.lines, "newer")
-	} else if r.IntN(6) == 0 {
+	} else if r.IntN(6) == 0 { // a majority loses writes, and the node that has them must stop
 		s.lines = append(s.lines, "lost "+lostHistoryWays[r.IntN(len(lostHistoryWays))])
 	}
 }
 
-// simulate runs the story in virtual time, and saves it as a file if a check fails. It returns how many requests were
-// answered.
+// simulate runs the story in virtual time, and then checks that the clients' history is linearizable. If a check fails,
+// it logs the trace and saves the story as a file for a replay. It returns how many requests were answered.
 func (s *scenario) simulate(t *testing.T) int64 {
 	var w *world
 	defer func() { // also when the story ended early
-		if w == nil || !t.Failed() {
+		if w == nil || !t.Failed() { // the story never began, or has passed
 			return
 		}
 		t.Logf("what happened:\n%s", strings.Join(w.trace, "\n"))
@@ -250,41 +253,66 @@ type world struct {
 	*lockedRand
 	*scenario
 	*history
-	trace      []string
-	background sync.WaitGroup    // actions that run concurrently with the story
-	lifecycle  chan struct{}     // held while starting or killing nodes
-	dead       map[string]bool   // to be started again
-	gone       map[string]bool   // removed permanently
-	wiped      map[string]bool   // came back with an empty folder
-	newFolder  string            // the ID of that folder
-	broken     map[string]bool   // its disk fails
-	spoiled    map[string]bool   // its replica was damaged
-	traps      map[string]*trap  // nodes that will be killed at a step
-	terms      map[uint64]string // the leader of each term
-	watching   bool              // the story is between "watch" or "trap", and "disarm"
-	stateMu    sync.Mutex        // guards traps, terms, watching and trace
-	ctx        context.Context   // ends with the clients
-	streams    []*stream
-	guests     guests
-	restoring  restoring
-	album      album
-	away       absence
-	warnings   lockedBuffer // logged by any node
+	background sync.WaitGroup  // actions that run concurrently with the story
+	ctx        context.Context // ends with the clients
+	warnings   lockedBuffer    // logged by any node
+
+	// The faults of the nodes, by ID.
+	lifecycle         chan struct{}   // see lockStartsAndKills
+	toRevive          map[string]bool // killed, and to be started again
+	removed           map[string]bool // the story has asked for the node's removal, which may have failed
+	lostFolder        map[string]bool // wiped, and started with an empty folder
+	folderIDAfterWipe string          // of the story's only wiped node
+	diskFails         map[string]bool
+	replicaSpoiled    map[string]bool
+
+	stateMu       sync.Mutex // guards the next four fields
+	trace         []string
+	traps         map[string]*trap // nodes that will be killed at a step
+	leaderOfTerm  map[uint64]string
+	inWatchedPart bool // the story is between "watch" or "trap", and "disarm"
+
+	// What the checks need to know about the other clients and actions.
+	streams   []*stream
+	guests    guests
+	restoring restoring
+	fileModel fileModel
+	away      absence
 }
 
-// newWorld prepares the simulator for a scenario. It starts no nodes.
+// lockStartsAndKills keeps other goroutines from starting or killing a node. The lock is a channel, because virtual
+// time does not pass while a goroutine waits for a mutex.
+func (w *world) lockStartsAndKills() { w.lifecycle <- struct{}{} }
+
+func (w *world) unlockStartsAndKills() { <-w.lifecycle }
+
+// hasRemovedOrWipedNode reports whether the story has given up a node permanently. It does that at most once.
+func (w *world) hasRemovedOrWipedNode() bool { return len(w.removed)+len(w.lostFolder) > 0 }
+
+// newWorld prepares the simulator for a scenario. It keeps the nodes' warnings for later checks, and installs the hooks
+// with which a story crashes a node at a chosen step. It starts no nodes.
 func newWorld(t *testing.T, s *scenario) *world {
 	dir := memoryDir(t) // removed after its nodes have stopped
-	w := &world{sim: newSim(t), lockedRand: &lockedRand{r: rand.New(rand.NewPCG(s.seed, 2))}, scenario: s,
-		lifecycle: make(chan struct{}, 1), dead: map[string]bool{}, gone: map[string]bool{}, wiped: map[string]bool{},
-		broken: map[string]bool{}, spoiled: map[string]bool{}, traps: map[string]*trap{}, terms: map[uint64]string{}}
+	w := &world{
+		sim:            newSim(t),
+		lockedRand:     &lockedRand{r: rand.New(rand.NewPCG(s.seed, 2))},
+		scenario:       s,
+		lifecycle:      make(chan struct{}, 1),
+		toRevive:       map[string]bool{},
+		removed:        map[string]bool{},
+		lostFolder:     map[string]bool{},
+		diskFails:      map[string]bool{},
+		replicaSpoiled: map[string]bool{},
+		traps:          map[string]*trap{},
+		leaderOfTerm:   map[uint64]string{},
+	}
 
 	warnings := slog.NewTextHandler(&w.warnings, &slog.HandlerOptions{Level: slog.LevelWarn})
 	w.log = slog.New(slog.NewMultiHandler(w.log.Handler(), warnings))
 	w.history = newHistory(w.errorf)
 	w.dir = dir
-	w.markEvery = time.Second
-	w.scrubEvery = 3 * time.Second
+	w.markEvery = time.Second      // how often the members compare hashes of their data
+	w.scrubEvery = 3 * time.Second // how often each node looks for damage in its replica
 
 	// Sends, durable writes and slow syncs are reported to w.step, which may crash the node there.
 	w.net.beforeSend = func(addr string) { w.step(strings.TrimSuffix(addr, ":70"), "send") }
@@ -316,8 +344,8 @@ func (w *world) tracef(format string, args ...any) {
 // pick returns a random element.
 func (w *world) pick(of []string) string { return of[w.intN(len(of))] }
 
-// run starts the cluster, and plays the story's lines while clients send requests. It then repairs all faults, and
-// checks the invariants.
+// run starts the cluster, and plays the story's lines while clients send requests. A line is an action such as "crash
+// leader". run then repairs all faults, and checks the invariants.
 func (w *world) run() {
 	w.startCluster(w.size)
 	var cancel context.CancelFunc
@@ -331,7 +359,7 @@ func (w *world) run() {
 
 	w.createAccounts()
 	w.createLists()
-	if !slices.Contains(w.lines, "clients") { // else they start at that line
+	if !slices.Contains(w.lines, "clients") { // the clients start now, unless the story has a line for that
 		w.startClients(&clients)
 	}
 	for _, line := range w.lines {
@@ -341,7 +369,7 @@ func (w *world) run() {
 			w.startClients(&clients)
 		case "lifetimes": // clients that renew expiring keys
 			w.startHolders(&clients)
-		case "newer", "lost " + w.lostHistoryWay(): // checked last
+		case "newer", "lost " + w.lostHistoryWay(): // these endings are played below, after the other checks
 		default:
 			w.do(strings.Fields(line))
 		}
@@ -354,11 +382,11 @@ func (w *world) run() {
 	cancel()
 	w.mustFinish("clients", clients.Wait)
 	if slices.Contains(w.lines, "lifetimes") {
-		w.checkKeysEnd()
+		w.checkKeysEnd() // keys that are no longer renewed must expire
 	}
-	w.check()
+	w.checkDataAgainstHistory()
 	w.checkHashes()
-	w.checkAdvice()
+	w.checkNoResetAdvised()
 
 	// Two endings stop nodes permanently: a log entry of a newer program, and writes that a majority loses. The folders
 	// are checked only without them.
@@ -366,8 +394,10 @@ func (w *world) run() {
 		w.checkUnknownEntry()
 		return
 	}
-	if way := w.lostHistoryWay(); way != "" && w.checkLostHistory(way) {
-		return
+	if way := w.lostHistoryWay(); way != "" {
+		if played := w.checkLostHistory(way); played {
+			return
+		}
 	}
 	w.stopAndCheckFolders()
 }
@@ -386,25 +416,28 @@ func (w *world) startClients(clients *sync.WaitGroup) {
 	}
 }
 
-// repairAll ends the faults of the network and the nodes, and checks that each healthy node acknowledges a write in
-// time.
+// repairAll ends the faults of the network and the nodes, and checks that each node that was neither removed nor wiped
+// acknowledges a write in time. A node that is still joining gets allowances, because its request to join may hang
+// until RequestTimeout.
 func (w *world) repairAll() {
 	w.tracef("all faults repaired")
 	w.net.heal()
 	w.repairNodes()
 
-	// After a removal, only members are checked. A joining node may have asked the removed one, and then waits for the
-	// request's time limit.
+	// After a removal, only members are checked, because a joining node may be waiting for the removed node's answer.
 	mustAnswer := slices.DeleteFunc(w.healthy(), func(id string) bool {
-		return len(w.gone) > 0 && w.node(id).Cluster().State != StateMember
+		return len(w.removed) > 0 && w.node(id).Cluster().State != StateMember
 	})
 
-	// A join request on a stalled connection takes that time limit too. So the members are checked first.
-	joining := slices.IndexFunc(mustAnswer, func(id string) bool { return w.groupOf(id) == nil })
+	// After the fault "stall", the request to join may hang on a dead connection. So check the other nodes first, and
+	// wait until that request has timed out.
+	isJoining := func(id string) bool { return w.groupOf(id) == nil } // a node runs Raft only once it is admitted
+	joining := slices.IndexFunc(mustAnswer, isJoining)
 	if joining >= 0 && slices.Contains(w.lines, "stall") {
-		askedAgain := time.After(w.node(mustAnswer[joining]).cfg.RequestTimeout)
-		w.wantWrites(slices.Delete(slices.Clone(mustAnswer), joining, joining+1))
-		<-askedAgain
+		joinTimedOut := time.After(w.node(mustAnswer[joining]).cfg.RequestTimeout)
+		others := slices.Delete(slices.Clone(mustAnswer), joining, joining+1)
+		w.wantWrites(others)
+		<-joinTimedOut
 	}
 	w.wantWrites(mustAnswer)
 }
