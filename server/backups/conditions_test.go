@@ -66,7 +66,9 @@ func TestWhenABackupIsAttempted(t *testing.T) {
 	})
 }
 
-// classifyFile returns what the daily schedule of node n1 in cluster c1 takes a file for. A nil header is an empty file.
+// classifyFile puts one file of the given name and age into the folder of a daily schedule of node n1 in cluster c1. The
+// file has only a backup's header, or is empty if header is nil. It returns what the schedule takes the file for: its
+// "own" backup, an "unfinished" file that it left behind, a "foreign" backup of another cluster, or "ignored".
 func classifyFile(t *testing.T, name string, header *fsm.BackupInfo, age time.Duration) string {
 	t.Helper()
 	s := &Schedule{Config: Config{Dir: t.TempDir(), Every: day, Node: "n1", Now: time.Now}}
@@ -75,7 +77,7 @@ func classifyFile(t *testing.T, name string, header *fsm.BackupInfo, age time.Du
 	var content []byte
 	if header != nil {
 		line, _ := json.Marshal(header)
-		content = fmt.Appendf(nil, "todod backup 1\n%s\n", line)
+		content = fmt.Appendf(nil, "todod backup 1\n%s\n", line) // the format and its version, then the header as JSON
 	}
 	path := filepath.Join(s.Dir, name)
 	if err := os.WriteFile(path, content, 0o600); err != nil {
@@ -93,7 +95,7 @@ func classifyFile(t *testing.T, name string, header *fsm.BackupInfo, age time.Du
 		return "own"
 	case len(unfinished) > 0:
 		return "unfinished"
-	case s.Foreign() > 0:
+	case s.Foreign() > 0: // ownBackups has counted these
 		return "foreign"
 	}
 	return "ignored"
@@ -127,7 +129,7 @@ func TestWhichFilesBelongToTheSchedule(t *testing.T) {
 		{"temporary, empty and old", temporary, nil, 2 * day, "unfinished"},
 		{"temporary, empty and recent", temporary, nil, time.Hour, "ignored"},
 		{"temporary, old, of another cluster", temporary, foreign, 2 * day, "ignored"},
-		// No input fails the check of the node's name alone. Such a name keeps its prefix, so it is no time and rev either.
+		// Two checks reject this name: it names another node, and so the rest is not just a time and a rev.
 		{"temporary, old, of another node", ".todod-n2-19700101T000000Z-7.backup.tmp", nil, 2 * day, "ignored"},
 
 		{"of another cluster", finished, foreign, 0, "foreign"},

@@ -115,13 +115,14 @@ func (m *machine) passTime(d time.Duration) {
 // letScheduleRun gives the schedule the two seconds that it needs to act on a change.
 func (m *machine) letScheduleRun() { m.passTime(0) }
 
-// restart replaces the running schedule with a new one on the same folders, as a restart of the node does.
+// restart replaces the running schedule with a new one on the same folders, as a restart of the node does. The schedule
+// makes a backup a day and keeps two. Its callbacks stand for the node, and a test steers them through the fields of m.
 func (m *machine) restart() {
 	m.stop()
 	m.Schedule = &Schedule{Config: Config{
 		Dir: m.dir, Data: m.data, Every: day, Keep: 2, Node: "n1",
 		Cluster: func() string { return "c1" },
-		Now:     func() time.Time { return time.Now().Add(time.Duration(m.skipped.Load())) },
+		Now:     func() time.Time { return time.Now().Add(time.Duration(m.skipped.Load())) }, // a test can skip days
 		Ready:   func() bool { return true },
 		Event:   func(bool) {},
 		Log:     slog.New(slog.DiscardHandler),
@@ -129,7 +130,7 @@ func (m *machine) restart() {
 		Joined:  m.joined.Load,
 		Write:   m.backup,
 		Room: func() (size, reserve int64, err error) {
-			if m.full.Load() {
+			if m.full.Load() { // the test wants a full disk
 				return 1 << 60, 0, nil // a backup that fits on no disk
 			}
 			return 1, 0, nil
@@ -142,8 +143,9 @@ func (m *machine) restart() {
 			})
 			return epoch
 		},
-		Make: func(ctx context.Context) (fsm.BackupInfo, io.ReadCloser, error) { // used in place of Write for another disk
-			m.spooled.Add(1)
+		// The schedule calls Make in place of Write if the backups are on another disk than the data.
+		Make: func(ctx context.Context) (fsm.BackupInfo, io.ReadCloser, error) {
+			m.spooled.Add(1) // tests check which of the two was called
 			var b bytes.Buffer
 			about, err := m.backup(ctx, &b)
 			return about, io.NopCloser(&b), err

@@ -7,8 +7,9 @@ import (
 	"testing"
 )
 
-// compare returns the mistakes of a translation, and the paths of the texts that it lacks. A Text is a node of a tree:
-// either a message, perhaps with plural forms, or a group of further texts.
+// compare checks a translation against the English text at the same path, such as "s.hello". It returns the mistakes,
+// and the paths of the texts that the translation lacks. A Text is a node of a tree: either a message, perhaps with
+// plural forms, or a group of further texts, which compare visits recursively.
 func compare(path string, english, translation *Text) (mistakes, missing []string) {
 	mistake := func(format string, args ...any) { mistakes = append(mistakes, path+": "+fmt.Sprintf(format, args...)) }
 	switch {
@@ -17,7 +18,7 @@ func compare(path string, english, translation *Text) (mistakes, missing []strin
 	case english.isMessage() != translation.isMessage(),
 		!english.isMessage() && english.Kind != translation.Kind: // such as a list in place of an object
 		mistake("has another shape than in English")
-	case english.isMessage():
+	case english.isMessage(): // it must have the same placeholders, each in a known style
 		if want, got := english.placeholders(), translation.placeholders(); !slices.Equal(got, want) {
 			mistake("has the placeholders %v, want %v", got, want)
 		}
@@ -29,15 +30,17 @@ func compare(path string, english, translation *Text) (mistakes, missing []strin
 				}
 			}
 		}
-	default: // a group
+	default: // a group: it may have no key that English lacks, and each English item is compared in turn
 		for _, item := range translation.Items {
 			if english.Get(item.Key) == nil {
 				mistake("has the unknown key %q", item.Key)
 			}
 		}
 		for _, item := range english.Items {
-			wrong, lacks := compare(strings.TrimPrefix(path+"."+item.Key, "."), item, translation.Get(item.Key))
-			mistakes, missing = append(mistakes, wrong...), append(missing, lacks...)
+			itemPath := strings.TrimPrefix(path+"."+item.Key, ".") // the root's path is empty
+			itemMistakes, itemMissing := compare(itemPath, item, translation.Get(item.Key))
+			mistakes = append(mistakes, itemMistakes...)
+			missing = append(missing, itemMissing...)
 		}
 	}
 	return mistakes, missing

@@ -14,7 +14,8 @@ import (
 	"todod/deploy/need"
 )
 
-// dropPackets attaches a socket filter that drops all incoming packets, like a firewall that has lost the connection's state.
+// dropPackets makes the kernel drop all packets that arrive for a TCP connection, like a firewall that has lost the
+// connection's state. It attaches a socket filter (BPF) for that, and skips the test if the system does not permit it.
 func dropPackets(t *testing.T, conn net.Conn) {
 	t.Helper()
 	raw, err := conn.(*net.TCPConn).SyscallConn()
@@ -22,7 +23,8 @@ func dropPackets(t *testing.T, conn net.Conn) {
 		t.Fatal(err)
 	}
 
-	dropAll := []unix.SockFilter{{Code: unix.BPF_RET | unix.BPF_K}} // "return 0" keeps no byte of a packet
+	// A filter returns how many bytes of a packet to keep. This one is the single instruction "return the constant 0".
+	dropAll := []unix.SockFilter{{Code: unix.BPF_RET | unix.BPF_K}}
 	program := &unix.SockFprog{Len: 1, Filter: &dropAll[0]}
 	var attachErr error
 	err = raw.Control(func(fd uintptr) {

@@ -15,7 +15,8 @@ import (
 	"time"
 )
 
-// Each reason to refuse a peer, as the caller sees it.
+// Node a calls node b. The call is answered only if both are in one cluster, b is the node that a expects, and b admits
+// a. Otherwise the caller gets a refusal with the reason. named gives an identity in the cluster g.
 func TestHandshake(t *testing.T) {
 	cases := []struct {
 		name    string
@@ -41,7 +42,8 @@ func TestHandshake(t *testing.T) {
 			})
 			refusals := make(chan *Refused, 1)
 			a := openPort(t, c.caller, func(cfg *Config) { cfg.Refused = func(r *Refused) { refusals <- r } })
-			got, err := clientFor(a, c.dialled, b).Call(t.Context(), 7, []byte("x"))
+			const anyKind = 7 // b answers a call with its kind and its body
+			got, err := clientFor(a, c.dialled, b).Call(t.Context(), anyKind, []byte("x"))
 
 			if c.reason == Welcome {
 				if err != nil || string(got) != "\x07x" {
@@ -55,7 +57,7 @@ func TestHandshake(t *testing.T) {
 			if !errors.As(err, &refused) || refused.Reason != c.reason || refused.Detail == "" || Sent(err) {
 				t.Fatalf("got %+v, sent %v, want an unsent call with the refusal %v", err, Sent(err), c.reason)
 			}
-			if c.caller.Group != c.called.Group { // a non-member's refusal is ignored
+			if c.caller.Group != c.called.Group { // but not if the refusal comes from outside the caller's cluster
 				if len(refusals) > 0 {
 					t.Errorf("unexpected refusal %+v", <-refusals)
 				}
@@ -316,14 +318,20 @@ func (r readOnly) Read(b []byte) (int, error) { return r.Reader.Read(b) }
 // Reading frames from any input never panics, and never returns more bytes than the input has. A frame is a length (4
 // bytes), a call number (8), a kind (1) and a body.
 func FuzzFrame(f *testing.F) {
-	f.Add([]byte{0, 0, 0, 10, 0, 0, 0, 0, 0, 0, 0, 1, 2, 'x'}) // valid
-	f.Add([]byte{0, 0, 0, 8, 0, 0, 0, 0, 0, 0, 0, 1})          // too short for its kind
-	f.Add([]byte{1, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0, 1, 2})       // far longer than the input
+	const call, kind = 1, 2
+	frame := func(length uint32, kindAndBody ...byte) []byte { // length counts the bytes that follow it
+		b := binary.BigEndian.AppendUint32(nil, length)
+		b = binary.BigEndian.AppendUint64(b, call)
+		return append(b, kindAndBody...)
+	}
+	f.Add(frame(10, kind, 'x'))  // valid
+	f.Add(frame(8))              // ends before its kind
+	f.Add(frame(16<<20+1, kind)) // announces one byte more than the limit of 16 MiB
 	f.Fuzz(func(t *testing.T, b []byte) {
 		w := newWire(readOnly{Reader: bytes.NewReader(b)})
 		for read := 0; ; {
 			_, _, body, err := w.receive()
-			if err != nil {
+			if err != nil { // the input has ended, or is malformed
 				return
 			}
 			read += frameHead + len(body)

@@ -14,7 +14,8 @@ import (
 
 var quiet = slog.New(slog.NewTextHandler(io.Discard, nil))
 
-// openPort opens a node's port on loopback, with a new key. It admits every peer, and answers a call with the call's
+// openPort opens a node's port for peers on loopback, and closes it when the test ends. The node has the identity self,
+// with a new key and the folder ID that derives from that key. It admits every peer, and answers a call with the call's
 // kind and body. If set is not nil, it adjusts the configuration first.
 func openPort(t *testing.T, self Identity, set func(*Config)) *Port {
 	t.Helper()

@@ -121,17 +121,18 @@ func TestShortDeadlineKeepsStreamOpen(t *testing.T) {
 	})
 }
 
-// A Raft write to a vanished machine fails after streamTimeout, whatever its size.
+// A write on a Raft stream fails after streamTimeout if the peer reads nothing, as when its machine has vanished. The
+// limit applies to each write, so a slow peer keeps its stream.
 func TestBlockedWriteTimesOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		near, far := net.Pipe()
+		near, far := net.Pipe() // unbuffered, so a write blocks until the far end reads
 		defer far.Close()
-		d := &dialled{Conn: near, port: &Port{}}
+		d := &dialled{Conn: near, port: &Port{}} // the stream as Raft gets it from a dial
 
 		// Writes succeed while the peer reads each just before the timeout.
 		go func() {
 			for range 10 {
-				time.Sleep(streamTimeout - time.Second) // slow, and alive
+				time.Sleep(streamTimeout - time.Second)
 				if _, err := far.Read(make([]byte, 1)); err != nil {
 					t.Error(err)
 				}

@@ -12,7 +12,9 @@ import (
 	"todod/server/raftlog"
 )
 
-// newFollower returns the transport of a node in a term, and the contradictions that it reports.
+// newFollower returns the transport of a follower that is in the given term, and whose replica has applied the given
+// entry. The slice collects each contradiction that the transport reports: a leader's entry that cannot be in one log
+// with the applied entry.
 func newFollower(t *testing.T, term uint64, applied Position) (*Transport, *[]Contradiction) {
 	t.Helper()
 	log, err := raftlog.Open(t.TempDir(), raftlog.Options{NoSync: true})
@@ -20,7 +22,7 @@ func newFollower(t *testing.T, term uint64, applied Position) (*Transport, *[]Co
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = log.Close() })
-	if err := errors.Join(log.Claim("F", "G", true), log.SetTerm(term)); err != nil {
+	if err := errors.Join(claimNewLog(log), log.SetTerm(term)); err != nil {
 		t.Fatal(err)
 	}
 	var found []Contradiction
@@ -42,11 +44,14 @@ func messagesNaming(term uint64, entry Position) map[string]any {
 	}
 }
 
-// refusalTerm returns the term in the transport's refusal of a message, or 0 if Raft would get the message.
+// refusalTerm offers a leader's message to the transport's check for contradictions. If the transport refuses the
+// message, it answers in Raft's place, and refusalTerm returns the term in that answer. It returns 0 if the message
+// would be passed on to Raft.
 func refusalTerm(t *testing.T, trans *Transport, message any) uint64 {
 	t.Helper()
 	answer := make(chan raft.RPCResponse, 1)
-	rpc := raft.RPC{Command: message, Reader: strings.NewReader("a replica"), RespChan: answer}
+	snapshotData := strings.NewReader("a replica") // read only if the message is a snapshot
+	rpc := raft.RPC{Command: message, Reader: snapshotData, RespChan: answer}
 	refused := trans.refuseContradiction(rpc)
 	if !refused {
 		return 0
@@ -72,7 +77,7 @@ func refusalTerm(t *testing.T, trans *Transport, message any) uint64 {
 func TestContradictions(t *testing.T) {
 	const leaderTerm = 4
 	applied := Position{Index: 10, Term: 3}
-	for entry, contradicts := range map[Position]bool{
+	for entry, contradicts := range map[Position]bool{ // each key is an index and a term
 		{9, 2}: false, {9, 3}: false, {9, 4}: true,
 		{10, 2}: true, {10, 3}: false, {10, 4}: true,
 		{11, 2}: true, {11, 3}: false, {11, 4}: false,

@@ -18,7 +18,7 @@ func TestFitEntries(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer log.Close()
-	if err := log.Claim("F", "G", true); err != nil {
+	if err := claimNewLog(log); err != nil {
 		t.Fatal(err)
 	}
 	for i := uint64(first); i <= applied; i++ {

@@ -9,7 +9,9 @@ import (
 	"todod/server/raftlog"
 )
 
-// A request in the term of the stored vote reaches Raft only if the candidate's log is up to date.
+// Raft repeats a stored vote without comparing the logs, and a crash may have left that vote half written. So a request
+// in the term of the stored vote reaches Raft only if the candidate's log is up to date. It must be as new as the last
+// entries of both the voter's log and its replica. Each fakeReplica below is an index and a term.
 func TestRepeatedVoteRequest(t *testing.T) {
 	const voted = 9 // the term of the stored vote
 	for _, c := range []struct {
@@ -34,7 +36,7 @@ func TestRepeatedVoteRequest(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		err = errors.Join(log.Claim("F", "G", true), log.SetTerm(voted),
+		err = errors.Join(claimNewLog(log), log.SetTerm(voted),
 			log.SetUint64([]byte("LastVoteTerm"), voted), log.Set([]byte("LastVoteCand"), []byte("n2")))
 		if c.logged != 0 {
 			err = errors.Join(err, log.StoreLog(&raft.Log{Index: c.logged, Term: 3}))

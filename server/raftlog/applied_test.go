@@ -91,15 +91,16 @@ func TestTornEntryThatWasAppliedIsDamage(t *testing.T) {
 	}
 }
 
-// A snapshot empties the log, and the next entry, 10, is torn. That is damage only if the replica has applied entry 10.
-// Salvage must tell so although the first segment after a snapshot does not name its first entry.
+// A snapshot empties the log, and a crash tears the next entry, 10. An entry is durable before it is applied, so that
+// is damage only if the replica has applied entry 10. Salvage, which reads a damaged log for a recovery, must tell so
+// although the first segment after a snapshot does not name its first entry.
 func TestTornFirstEntryAfterASnapshot(t *testing.T) {
 	for applied, damaged := range map[uint64]bool{9: false, 10: true} {
 		dir, _ := newLog(t, 5)
 		l := openLog(t, dir)
 
-		// Empty the log, and crash during the write of entry 10. Only a finished write changes the manifest, so put the
-		// earlier manifest back.
+		// Empty the log, and crash during the write of entry 10. The manifest is a file that describes the segments.
+		// Only a finished write changes it, so put the earlier one back.
 		mustDo(t, l.DeleteRange(1, 5))
 		manifest := filepath.Join(dir, datadir.LogFolder, "manifest")
 		beforeWrite, err := os.ReadFile(manifest)
@@ -108,9 +109,13 @@ func TestTornFirstEntryAfterASnapshot(t *testing.T) {
 		mustDo(t, closeAsCrash(l))
 		mustDo(t, os.WriteFile(manifest, beforeWrite, 0o600))
 		writeReplica(t, dir, testCluster, applied)
-		zeroFrom(t, filepath.Join(dir, datadir.LogFolder, "0000000000000002.log"), 4096) // within entry 10
+		newestSegment := filepath.Join(dir, datadir.LogFolder, "0000000000000002.log")
+		const withinEntry10 = 4096 // an offset in that segment
+		zeroFrom(t, newestSegment, withinEntry10)
 
-		r, err := Salvage(dir, testFolder, testCluster, applied, 1)
+		// Damage must come with the index of the first lost entry.
+		const appliedTerm = 1
+		r, err := Salvage(dir, testFolder, testCluster, applied, appliedTerm)
 		if err != nil || (r.Damage != nil) != damaged || (r.Lost != 0) != damaged {
 			t.Errorf("applied %d: lost %d, damage %v, %v", applied, r.Lost, r.Damage, err)
 		}

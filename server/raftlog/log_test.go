@@ -74,7 +74,9 @@ func TestClosedLogIsNotFatal(t *testing.T) {
 	}
 }
 
-// Open refuses a hard state with any damaged page, or reads what was stored. bolt's panics never end the program.
+// The term and the vote are in a bolt file. Each of its pages is damaged in turn, in five ways. Opening the log must
+// then fail with ErrDamaged, or read the vote that was stored, as when the page is unused. bolt must never end the
+// program with a panic.
 func TestDamagedPages(t *testing.T) {
 	dir, path := newLog(t, 3)
 	storeTestVote(t, dir)
@@ -84,12 +86,14 @@ func TestDamagedPages(t *testing.T) {
 	}
 
 	const page = 4096
-	damage := map[string]func(b []byte, at int){
+	const countOffset = 10 // a page begins with its ID (8 bytes), its flags (2) and the count of its elements (2)
+
+	damage := map[string]func(b []byte, at int){ // each changes the page at the offset at
 		"zeros":           func(b []byte, at int) { clear(b[at : at+page]) },
 		"ones":            func(b []byte, at int) { copy(b[at:at+page], strings.Repeat("\xff", page)) },
 		"the page before": func(b []byte, at int) { copy(b[at:at+page], whole[max(0, at-page):]) },
-		"its header":      func(b []byte, at int) { binary.LittleEndian.PutUint64(b[at:], uint64(at)+1) }, // the page's ID
-		"a count":         func(b []byte, at int) { binary.LittleEndian.PutUint16(b[at+10:], 0xfff0) },    // of the page's elements
+		"its header":      func(b []byte, at int) { binary.LittleEndian.PutUint64(b[at:], uint64(at)+1) },
+		"a count":         func(b []byte, at int) { binary.LittleEndian.PutUint16(b[at+countOffset:], 0xfff0) },
 	}
 
 	refused := 0
@@ -115,7 +119,7 @@ func TestDamagedPages(t *testing.T) {
 			_ = l.Close()
 		}
 	}
-	if refused == 0 {
+	if refused == 0 { // then the damage has missed every page that matters
 		t.Error("nothing was refused")
 	}
 }

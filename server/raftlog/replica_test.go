@@ -35,8 +35,9 @@ func startAndCrash(dir string, applied uint64, indexes ...uint64) error {
 // The verdicts that wantVerdict can expect.
 const logDamaged, logIntact = true, false
 
-// wantVerdict checks that Salvage and a start find a log damaged, or both do not, beside a replica that has applied an
-// index. It checks twice, because a start must not change the verdict.
+// wantVerdict checks whether the log in dir counts as damaged beside a replica that has applied the given index.
+// Salvage, which reads a log for a recovery, and a start of the node must both give the expected verdict. It checks
+// twice, because a start must not change the verdict. what names the case in a failure.
 func wantVerdict(t *testing.T, what, dir string, applied uint64, damaged bool) {
 	t.Helper()
 	var wantErr error
@@ -45,10 +46,14 @@ func wantVerdict(t *testing.T, what, dir string, applied uint64, damaged bool) {
 	}
 
 	for start := range 2 {
-		r, err := Salvage(dir, testFolder, testCluster, applied, 1)
+		const appliedTerm = 1
+		r, err := Salvage(dir, testFolder, testCluster, applied, appliedTerm)
 
 		// After damage, any entry after the applied one may be lost, so the loss has no known end.
-		if err != nil || (r.Damage != nil) != damaged || (r.Lost == applied+1) != damaged || r.LostTo != 0 {
+		foundDamage := r.Damage != nil
+		lossFollowsApplied := r.Lost == applied+1
+		lossHasKnownEnd := r.LostTo != 0
+		if err != nil || foundDamage != damaged || lossFollowsApplied != damaged || lossHasKnownEnd {
 			t.Errorf("%s, before start %d: lost %d to %d, damage %v, %v", what, start, r.Lost, r.LostTo, r.Damage, err)
 		}
 		err = startAndCrash(dir, applied)

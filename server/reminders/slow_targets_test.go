@@ -29,7 +29,9 @@ func (s *slowTarget) confirm(ctx context.Context) error {
 	}
 }
 
-// leadFor runs a leader that sends everything to one slow target, for an hour.
+// leadFor runs the leader's jobs for an hour of virtual time, and applies their commands directly. The slow target s
+// gets every message (Send) and every change for a webhook (Post). It counts each attempt, and confirms it after its
+// delay.
 func (c *cluster) leadFor(s *slowTarget) {
 	ctx, cancel := context.WithTimeout(c.t.Context(), time.Hour)
 	defer cancel()
@@ -44,7 +46,7 @@ func (c *cluster) leadFor(s *slowTarget) {
 			s.messages.Add(1)
 			return s.confirm(ctx)
 		},
-		EncodeChange: func(*fsm.HookMessage) []byte { return nil },
+		EncodeChange: func(*fsm.HookMessage) []byte { return nil }, // without it no change is posted; the body is unused
 		Post: func(ctx context.Context, _ *fsm.Target, _ string, _ []byte) error {
 			s.changes.Add(1)
 			return s.confirm(ctx)

@@ -37,8 +37,8 @@ type sim struct {
 	outcome map[string]nodeerr.Outcome // of each title that was sent
 	next    atomic.Int64
 
-	readIndexCalls atomic.Int64 // that any node received
-	ignoreNames    atomic.Bool  // the nodes ignore the entry that such a call names, as 0.8.0 does
+	readIndexCalls     atomic.Int64 // that any node received
+	ignoreAwaitedEntry atomic.Bool  // the nodes ignore the entry that such a call waits for, as 0.8.0 does
 }
 
 // fakeDisk is the free space of a disk that always answers.
@@ -51,18 +51,18 @@ func (d *fakeDisk) Probe() error                        { return nil }
 func (d *fakeDisk) Close() error                        { return nil }
 
 // withCluster runs a test in virtual time with the voters n1 to nSIZE, of which n1 leads. Afterwards it heals the
-// network, and compares the answers to the test's writes with the replicas.
+// network, and checks that the replicas hold each acknowledged write of the test once, and no refused write.
 func withCluster(t *testing.T, size int, test func(*testing.T, *sim)) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &sim{t: t, net: newPipes(), groups: map[string]*Group{}, outcome: map[string]nodeerr.Outcome{}}
 		defer s.net.heal()
 		t.Cleanup(s.net.waitForData) // after the nodes are closed
-		s.free.Store(plenty)
+		s.free.Store(plenty)         // the free space of every node's disk
 		for i := range size {
 			s.ids = append(s.ids, fmt.Sprint("n", i+1))
 		}
 
-		// n1 creates the cluster, and adds each node to it.
+		// n1 creates the cluster, and adds each node to it, itself included.
 		for _, id := range s.ids {
 			s.groups[id] = s.start(id)
 			folder := s.node(id).cfg.Folder.State.Folder
@@ -80,7 +80,8 @@ func withCluster(t *testing.T, size int, test func(*testing.T, *sim)) {
 	})
 }
 
-// start starts the Raft engine of a node, with an application that does nothing. n1 creates the cluster.
+// start starts the Raft engine of a node on the network in memory, with an application that does nothing. n1 creates
+// the cluster, and any other node waits to be added. The node is closed when the test ends.
 func (s *sim) start(id string) *Group {
 	t, log := s.t, slog.New(slog.DiscardHandler)
 	folder, err := datadir.Open(t.TempDir(), id)
@@ -100,15 +101,15 @@ func (s *sim) start(id string) *Group {
 		Lost:  func(peer.Identity) {}, Refused: func(*peer.Refused) {},
 		Handle: func(from peer.Identity, kind uint8, body []byte, reply func([]byte)) {
 			if kind == calls.ReadIndex {
-				s.readIndexCalls.Add(1) // tests check how often followers ask for the commit index
-				if s.ignoreNames.Load() {
+				s.readIndexCalls.Add(1)          // tests check how often followers ask for the commit index
+				if s.ignoreAwaitedEntry.Load() { // the test wants a leader of release 0.8.0
 					body = nil // without the entry to wait for, the leader answers at once
 				}
 			}
 			if g := running.Load(); g != nil {
 				g.HandleCall(from.Node, kind, body, reply)
 			} else {
-				reply(nil)
+				reply(nil) // the engine has not started yet
 			}
 		},
 	})
@@ -143,7 +144,8 @@ func (s *sim) start(id string) *Group {
 			t.Errorf("close %s: %v", id, err)
 		}
 	})
-	if err := g.Start(id == "n1"); err != nil {
+	createsCluster := id == "n1"
+	if err := g.Start(createsCluster); err != nil {
 		t.Fatal(err)
 	}
 	running.Store(g)
@@ -220,7 +222,8 @@ func (s *sim) mustAdd(id string, times int) {
 	}
 }
 
-// check checks that all replicas become equal, and have each acknowledged write once and no refused one.
+// check waits until all replicas are equal, and compares them with the outcomes that s.add has recorded. An
+// acknowledged write must be stored once, a refused write never, and a write of unknown outcome at most once.
 func (s *sim) check() {
 	s.t.Helper()
 	s.await("equal replicas", func() bool {
@@ -250,11 +253,12 @@ func (s *sim) check() {
 // first drops the second result of a call.
 func first[A, B any](a A, _ B) A { return a }
 
-// questionsAfter counts the ReadIndex calls during an action and in the two seconds after it.
-func (s *sim) questionsAfter(action func()) int64 {
+// countQuestions runs an action and then waits. It returns how often followers asked for the commit index (with a
+// ReadIndex call) during both.
+func (s *sim) countQuestions(action func(), thenWait time.Duration) int64 {
 	before := s.readIndexCalls.Load()
 	action()
-	time.Sleep(2 * time.Second)
+	time.Sleep(thenWait)
 	return s.readIndexCalls.Load() - before
 }
 

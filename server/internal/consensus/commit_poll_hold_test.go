@@ -13,15 +13,16 @@ import (
 // farIndex is the index of an entry that no test commits.
 const farIndex = 1 << 40
 
-// wantPromptCommits writes at the leader of a quiet cluster, and checks how long after each answer a watched follower
-// has applied the write.
+// wantPromptCommits checks that a follower with a watcher, such as an event stream, learns of commits promptly. It makes
+// five writes at the leader, and the follower must apply each within the given time after the leader's answer.
 func (s *sim) wantPromptCommits(follower string, within time.Duration) {
 	s.t.Helper()
-	defer s.node(follower).WatchCommits()()
-	s.mustAdd(s.leader().id, 1) // the first write follows the entry that opens a client session
+	stopWatching := s.node(follower).WatchCommits()
+	defer stopWatching()
+	s.mustAdd(s.leader().id, 1) // not timed, because a node's first write must open its client session first
 
 	for range 5 {
-		time.Sleep(time.Second)
+		time.Sleep(time.Second) // only after a quiet time does a follower ask about an entry at once
 		leader := s.leader()
 		s.mustAdd(leader.id, 1)
 		answered := time.Now()
@@ -39,11 +40,11 @@ func (s *sim) wantPromptCommits(follower string, within time.Duration) {
 // A follower asks the leader whether a new entry is committed, and the leader holds its answer until it is. So the
 // follower learns of a commit after only the delay of the messages.
 func TestHeldQuestionIsAnsweredAtTheCommit(t *testing.T) {
-	const slack = pausePerCommand / 2 // for minCatchUpPause, and too short for a poll
+	const slack = pausePerCommand / 2 // allows for minCatchUpPause, but is too short for the follower to ask again
 	cases := []struct {
 		voters   int
-		delay    time.Duration
-		messages time.Duration // in a row, from the commit on
+		delay    time.Duration // of each message
+		messages time.Duration // how many must travel, one after the other, between the commit and the follower
 	}{
 		{voters: 3, delay: 0, messages: 1},
 		{voters: 3, delay: 15 * time.Millisecond, messages: 1},
@@ -65,7 +66,7 @@ func TestHeldQuestionIsAnsweredAtTheCommit(t *testing.T) {
 func TestFollowerPollsLeaderThatIgnoresTheEntry(t *testing.T) {
 	withCluster(t, 3, func(_ *testing.T, s *sim) {
 		const delay = time.Millisecond
-		s.ignoreNames.Store(true)
+		s.ignoreAwaitedEntry.Store(true)
 		s.net.delay.Store(int64(delay))
 
 		s.wantPromptCommits("n2", 3*delay+pausePerCommand)
@@ -88,6 +89,8 @@ func (s *sim) askAbout(index uint64) <-chan []byte {
 	return replies
 }
 
+// A follower asks the leader n1 about an entry that never commits. After maxHold the leader stops waiting, and answers
+// with its current commit index.
 func TestLeaderHoldsQuestionForLimitedTime(t *testing.T) {
 	withCluster(t, 3, func(t *testing.T, s *sim) {
 		began := time.Now()
@@ -121,15 +124,16 @@ func TestLeaderStepsDownWhileItHoldsQuestion(t *testing.T) {
 	})
 }
 
-// While the leader holds n2's question about an entry that never commits, a linearizable read at any node does not
-// wait.
+// A watched follower asks the leader whether an entry is committed, and the leader holds such a question for a while.
+// Here n2 asks about an entry that never commits. Meanwhile a linearizable read at any node must not wait.
 func TestHeldQuestionDelaysNoRead(t *testing.T) {
 	for _, voters := range []int{3, 5} {
 		withCluster(t, voters, func(t *testing.T, s *sim) {
 			// n2 believes that it has stored such an entry, so it asks for the commit index.
 			defer s.node("n2").WatchCommits()()
 			before := s.readIndexCalls.Load()
-			s.node("n2").commitPoll.noteWrite(farIndex, 1)
+			const commandsInEntry = 1
+			s.node("n2").commitPoll.noteWrite(farIndex, commandsInEntry)
 			synctest.Wait()
 			if got := s.readIndexCalls.Load() - before; got != 1 {
 				t.Fatalf("the leader holds %d questions, want 1", got)
@@ -146,16 +150,17 @@ func TestHeldQuestionDelaysNoRead(t *testing.T) {
 	}
 }
 
+// Once the last write is known to be committed, no follower asks the leader for the commit index, even with a watcher.
 func TestIdleClusterWithWatchersAsksNothing(t *testing.T) {
 	withCluster(t, 3, func(t *testing.T, s *sim) {
 		for _, id := range s.ids {
 			defer s.node(id).WatchCommits()()
 		}
 		s.mustAdd("n1", 1)
-		time.Sleep(commitTimeout)
+		time.Sleep(commitTimeout) // by now the leader has sent the commit index by itself
 
 		idle := func() { time.Sleep(10 * time.Second) }
-		if got := s.questionsAfter(idle); got != 0 {
+		if got := s.countQuestions(idle, 2*time.Second); got != 0 {
 			t.Errorf("an idle cluster asked %d questions, want 0", got)
 		}
 	})

@@ -7,8 +7,11 @@ import (
 	"todod/fsm"
 )
 
-// A follower asks the leader for the commit index (a question) only while it has a watcher and an uncommitted write. n1
-// leads, and n2 follows.
+// untilPollsEnd is well over the 500 ms for which a follower keeps asking about an entry.
+const untilPollsEnd = 2 * time.Second
+
+// A follower asks the leader for the commit index (a question) only while it has a watcher, such as an event stream,
+// and a write that it does not know to be committed. n1 leads, and n2 follows.
 func TestFollowerAsksOnlyForWatchedWrites(t *testing.T) {
 	withCluster(t, 3, func(t *testing.T, s *sim) {
 		write := func() { s.mustAdd("n1", 1) }
@@ -24,9 +27,9 @@ func TestFollowerAsksOnlyForWatchedWrites(t *testing.T) {
 				t.Error("a follower with a watcher has not learned of the commit")
 			}
 		}
-		// A follower need not ask if the other one was quicker, because its entry then comes as committed.
+		// The counts are upper limits. If n3 has stored an entry first, n2 may get it as committed and need not ask.
 		atMost := func(what string, action func(), most int64) {
-			if got := s.questionsAfter(action); got > most {
+			if got := s.countQuestions(action, untilPollsEnd); got > most {
 				t.Errorf("%s: %d questions, want at most %d", what, got, most)
 			}
 		}
@@ -37,7 +40,7 @@ func TestFollowerAsksOnlyForWatchedWrites(t *testing.T) {
 		stopSecond := s.node("n2").WatchCommits()
 		atMost("an idle cluster's mark", mark, 0)
 		atMost("a write with two watchers", watchedWrite, 1)
-		atMost("twenty writes in a row", func() { s.mustAdd("n1", 20) }, 2) // about the first and the last
+		atMost("twenty writes in a row", func() { s.mustAdd("n1", 20) }, 2) // later entries carry the commit index
 
 		stopFirst()
 		atMost("a write with one watcher", watchedWrite, 1)
@@ -51,38 +54,45 @@ func TestFollowerAsksOnlyForWatchedWrites(t *testing.T) {
 func TestFollowerStopsAsking(t *testing.T) {
 	withCluster(t, 3, func(t *testing.T, s *sim) {
 		g := s.node("n2")
+		// n2 believes that it has just stored an entry at an index that no commit reaches. A watcher starts the polls.
 		g.commitPoll.newest.Store(&storedWrite{index: farIndex, at: time.Now(), minPause: time.Millisecond})
 
 		var stop func()
 		watch := func() { stop = g.WatchCommits() }
 		// A pause is a quarter of the entry's age, and at least 1 ms. Four of 1 ms and 21 longer ones fit into 500 ms.
-		if got := s.questionsAfter(watch); got != 25 {
+		if got := s.countQuestions(watch, untilPollsEnd); got != 25 {
 			t.Errorf("%d questions, want 25", got)
 		}
 		stop()
 
 		// A new watcher does not restart the polls for that entry.
-		if got := s.questionsAfter(watch); got != 0 {
+		if got := s.countQuestions(watch, untilPollsEnd); got != 0 {
 			t.Errorf("a new watcher caused %d more questions", got)
 		}
 		stop()
 	})
 }
 
-// The leader n1 and the watched follower n2 lose the other three voters. n2 polls for the commit index a limited number
-// of times, and not at all once n1 has stepped down.
+// The leader n1 and the follower n2 lose the other three voters, so nothing commits. n2 has a watcher, so it asks n1
+// for the commit index of a new entry (a question). It must ask only a limited number of times, and not at all once n1
+// has stepped down.
 func TestMinorityWithWatchersIsQuiet(t *testing.T) {
 	withCluster(t, 5, func(t *testing.T, s *sim) {
-		defer s.node("n2").WatchCommits()()
+		stopWatching := s.node("n2").WatchCommits()
+		defer stopWatching()
 		for _, id := range s.ids[2:] {
 			s.isolate(id)
 		}
 
-		write := func() { _ = s.add(t.Context(), "n1") } // the cluster's check compares its outcome
-		if got := s.questionsAfter(write); got < 1 || got > 25 {
-			t.Errorf("%d questions about the last entry, want 1 to 25", got) // 25 polls fit before a follower gives up
+		write := func() { _ = s.add(t.Context(), "n1") } // it fails; withCluster checks its outcome in the end
+
+		// n1 still leads, and sends n2 an entry. At most 25 questions fit into the 500 ms before n2 gives up.
+		if got := s.countQuestions(write, untilPollsEnd); got < 1 || got > 25 {
+			t.Errorf("%d questions about the last entry, want 1 to 25", got)
 		}
-		if got := s.questionsAfter(write); got != 0 {
+
+		// By now n1 has stepped down, because no majority answered for an election timeout. This write adds no entry.
+		if got := s.countQuestions(write, untilPollsEnd); got != 0 {
 			t.Errorf("%d questions without a leader", got)
 		}
 	})

@@ -57,6 +57,7 @@ func TestMissingHashIsNotAgreement(t *testing.T) {
 	withCluster(t, 3, func(t *testing.T, s *sim) {
 		d := s.leader().divergence
 		const inMajority = false
+		// conclude records the result of one comparison from the node's own hash and all hashes that were reported.
 		d.conclude(a, map[string]fsm.Hash{s.leader().id: a}, inMajority)
 		if d.lastAgreedIndex.Load() != 0 || d.undecided.Load() != nil {
 			t.Error("a mark without answers counted as agreed or diverged")

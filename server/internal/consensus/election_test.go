@@ -10,8 +10,8 @@ import (
 	"todod/server/internal/calls"
 )
 
-// A follower that sees the leader's process exit starts an election early. Just before, it checks again that it still
-// follows that leader in the same term.
+// A follower that sees the leader's process exit starts an election early. Just before, mayReplaceLeader checks again
+// that it still follows that leader in the same term. It also starts only one election for each process that exits.
 func TestFailoverGuards(t *testing.T) {
 	withCluster(t, 3, func(t *testing.T, s *sim) {
 		leader, followers := s.leader().id, s.followers()

@@ -26,10 +26,10 @@ func TestLogHoldIsBounded(t *testing.T) {
 		wantLog(held, "a snapshot is being sent")
 
 		// A lack of room ends the hold.
-		g.logs.Snapshotted(-maxHeldLog) // a negative size makes the log count as larger
+		g.logs.Snapshotted(-maxHeldLog) // subtracts from the log's counted size, so this adds maxHeldLog
 		wantLog(released, "the log reached maxHeldLog")
-		g.logs.Snapshotted(maxHeldLog)
-		s.fillDisks(0)
+		g.logs.Snapshotted(maxHeldLog) // back to its true size
+		s.fillDisks(0)                 // no byte is free
 		wantLog(released, "the disk is full")
 		s.fillDisks(plenty)
 		wantLog(held, "there is room again")

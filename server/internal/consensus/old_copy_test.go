@@ -12,14 +12,17 @@ import (
 func TestOldCopyThatAnsweredEarlyIsRefused(t *testing.T) {
 	const inbound = true
 	g := &Group{peers: &peerHealth{progress: map[string]Progress{}}}
-	g.peers.recordProgress("key", "first", 39) // the folder, the process and its applied index
+
+	// Two processes run on the folder "key" in turn. The first reports the applied index 39, and the second only 33.
+	g.peers.recordProgress("key", "first", 39)
 	g.peers.recordProgress("key", "second", 33)
 	oldCopy := peer.Identity{Node: "n2", Folder: "key", Boot: "second", Last: 33}
 	if r := g.AdmitProcess(oldCopy, inbound); r == nil || r.Reason != peer.Older {
 		t.Errorf("a log that ends at 33 after 39 was applied: got %v, want a refusal", r)
 	}
 
-	// An intact folder has a replica that lags, and later passes the end that its log had at the start.
+	// A third process starts with a log that does end at 39. It is admitted whether its replica still lags (30), or has
+	// passed that end by now (50).
 	for _, applied := range []uint64{30, 50} {
 		g.peers.recordProgress("key", "third", applied)
 		if r := g.AdmitProcess(peer.Identity{Node: "n2", Folder: "key", Boot: "third", Last: 39}, inbound); r != nil {

@@ -64,24 +64,25 @@ func (p *pipes) dialFrom(from string) func(context.Context, string) (net.Conn, e
 		p.mu.Lock()
 		l := p.listeners[to]
 		p.mu.Unlock()
-		if l == nil {
+		if l == nil { // no node has ever listened there
 			return nil, syscall.EHOSTUNREACH
 		}
 
-		client, clientSide := net.Pipe()
-		serverSide, server := net.Pipe()
+		client, relayToClient := net.Pipe()
+		relayToServer, server := net.Pipe()
 		select {
-		case l.conns <- server:
+		case l.conns <- server: // the listener has accepted
 		case <-l.closed:
 			return nil, syscall.ECONNREFUSED
 		}
-		go p.relay(clientSide, serverSide, from, to)
-		go p.relay(serverSide, clientSide, from, to)
+		go p.relay(relayToClient, relayToServer, from, to)
+		go p.relay(relayToServer, relayToClient, from, to)
 		return client, nil
 	}
 }
 
-// relay carries one direction of a connection between two addresses. It buffers, so that a sender never blocks.
+// relay copies one direction of a connection between two addresses from in to out, until in is closed. It delays the
+// data by the network's latency, and holds it while either address is cut off. A queue keeps the sender from blocking.
 func (p *pipes) relay(in, out net.Conn, addr1, addr2 string) {
 	defer out.Close()
 	queue := make(chan packet, 4096)
@@ -106,7 +107,7 @@ func (p *pipes) relay(in, out net.Conn, addr1, addr2 string) {
 			p.healed.Wait()
 		}
 		p.mu.Unlock()
-		_, _ = out.Write(next.data) // the other direction reports a closed end
+		_, _ = out.Write(next.data) // if the receiver has closed, the relay of the other direction tells the sender
 	}
 }
 

@@ -21,7 +21,7 @@ func TestAdvanceCommitSkipsDivergentTail(t *testing.T) {
 		s.isolate(oldID)
 		var stuck sync.WaitGroup
 		for range 20 {
-			stuck.Go(func() { _ = s.add(t.Context(), oldID) })
+			stuck.Go(func() { _ = s.add(t.Context(), oldID) }) // each fails; withCluster checks its outcome
 		}
 		s.await("another leader", func() bool { return s.leader().id != oldID })
 		successor := s.leader()
@@ -41,7 +41,8 @@ func TestAdvanceCommitSkipsDivergentTail(t *testing.T) {
 				t.Fatal("the logs do not differ at", index, err)
 			}
 
-			// This is what advanceCommit sends if its checks passed before the node heard of the new leader.
+			// advanceCommit raises a follower's commit index by handing its Raft an empty message in the leader's name.
+			// First deliver such a message directly. Raft must reject it, because the terms at that index differ.
 			reply, err := deposed.transport.Deliver(&raft.AppendEntriesRequest{
 				RPCHeader: raft.RPCHeader{
 					ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(successor.id), Addr: []byte(successor.id),
@@ -55,7 +56,8 @@ func TestAdvanceCommitSkipsDivergentTail(t *testing.T) {
 				t.Fatalf("entry %d of a divergent tail counts as committed", index)
 			}
 
-			// Now it follows the new leader in its term, so advanceCommit passes all checks.
+			// That message made the node follow the successor, so advanceCommit now passes its checks and sends the
+			// same.
 			deposed.advanceCommit(commitPoint{leader: successor.id, term: term, index: index, indexTerm: indexTerm})
 			if deposed.raft.CommitIndex() != committed {
 				t.Fatalf("entry %d of a divergent tail was committed", index)
@@ -122,7 +124,7 @@ func TestCatchUpStaysFastUnderLoad(t *testing.T) {
 		write := func() {
 			s.mustAdd(leader.id, 1)
 		}
-		write()
+		write() // opens the client session, so that each later write is one log entry
 		for range 20 {
 			// Announce the next entry, and later the entry after it, while neither exists.
 			next := leader.raft.LastIndex() + 1

@@ -10,7 +10,7 @@ import (
 func TestSnapshotLoopEnds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var s snapshotCounter
-		for i, want := range []bool{false, false, true, false} {
+		for i, want := range []bool{false, false, true, false} { // only the third of four snapshots is reported
 			count, reported := s.add("n2")
 			if count != i+1 || reported != want {
 				t.Errorf("snapshot %d: counted %d, reported: %v, want reported: %v", i+1, count, reported, want)

@@ -69,7 +69,9 @@ func TestLeaderErrors(t *testing.T) {
 
 		// The leader knows the clock of none of the three voters, so it cannot timestamp an entry.
 		comparedClocks := g.peers.clock.Load()
-		g.peers.clock.Store(compareClocks(nil, time.Now(), nil, 3, comparedClocks.logged))
+		const voters = 3
+		var noOffsets []time.Duration
+		g.peers.clock.Store(compareClocks(nil, time.Now(), noOffsets, voters, comparedClocks.logged))
 		_, clockErr := leadership.timestamp()
 		s.wantError(clockErr, nodeerr.Clock, nodeerr.NotApplied, "has not compared its clock")
 		g.peers.clock.Store(comparedClocks)
@@ -127,18 +129,22 @@ func TestFollowerErrors(t *testing.T) {
 	})
 }
 
-// A command that may have reached the leader or the log fails with an unknown outcome.
+// A command that may have reached the leader or the log fails with an unknown outcome. Each check names the kind of the
+// error, its outcome, and a part of its text.
 func TestErrorsOfCommandsInFlight(t *testing.T) {
-	s := &sim{t: t}
-	_, err := decodeAnswers([]byte{9}, 1) // a malformed reply to one forwarded command
+	s := &sim{t: t} // only for wantError; no cluster runs
+
+	// The leader's reply to one forwarded command announces nine bytes, and then ends.
+	truncatedReply := []byte{9}
+	_, err := decodeAnswers(truncatedReply, 1)
 	s.wantError(err, nodeerr.Timeout, nodeerr.Unknown, "could not be read")
 
 	// A retry is refused, but the first try may have arrived.
-	once := write{mayHaveArrived: true}
+	retried := write{mayHaveArrived: true}
 	refusal := nodeerr.Refuse(nodeerr.Overloaded, "the second try")
-	s.wantError(once.withOutcome(refusal), nodeerr.Timeout, nodeerr.Unknown, "before the outcome was known")
+	s.wantError(retried.withOutcome(refusal), nodeerr.Timeout, nodeerr.Unknown, "before the outcome was known")
 
-	// A change of members is known to have failed only if Raft never queued it.
+	// configError translates Raft's errors for a change of members. It is not applied only if Raft never queued it.
 	for _, err := range []error{raft.ErrNotLeader, raft.ErrLeadershipLost} {
 		s.wantError(configError(err), nodeerr.NoLeader, nodeerr.Unknown, "during the change")
 	}

@@ -21,21 +21,26 @@ type smallLog struct {
 	files [][]byte
 }
 
-// newSmallLog writes 18 entries into at least three segments, and keeps the files as they are before the log is closed.
+// newSmallLog builds the log that the fuzz tests damage. It writes 18 entries into at least three segments, and keeps
+// the content of the files from before the log is closed, as a crash would leave them. The last file is the manifest,
+// which names the newest segment.
 func newSmallLog(f *testing.F) *smallLog {
-	s, dir := &smallLog{all: commands(1, 18, 0)}, f.TempDir()
-	l := open(f, dir, Options{Size: 3 * sector})
-	for some := range slices.Chunk(s.all, 2) {
-		store(f, l, some)
+	const firstIndex, count, timeOffset = 1, 18, 0
+	s := &smallLog{all: commands(firstIndex, count, timeOffset)}
+	dir := f.TempDir()
+	l := open(f, dir, Options{Size: 3 * sector}) // tiny segments, so that few entries fill several
+	for pair := range slices.Chunk(s.all, 2) {
+		store(f, l, pair)
 	}
 	s.end = l.End()
-	paths, _ := filepath.Glob(filepath.Join(dir, "*"+suffix))
-	for _, path := range append(paths, filepath.Join(dir, manifestName)) {
+
+	segments, _ := filepath.Glob(filepath.Join(dir, "*"+suffix))
+	for _, path := range append(segments, filepath.Join(dir, manifestName)) {
 		s.names = append(s.names, filepath.Base(path))
 		s.files = append(s.files, readFile(f, path))
 	}
-	if err := l.Close(); err != nil || len(paths) < 3 {
-		f.Fatalf("%d segments, %v", len(paths), err)
+	if err := l.Close(); err != nil || len(segments) < 3 {
+		f.Fatalf("%d segments, %v", len(segments), err)
 	}
 	return s
 }
@@ -52,19 +57,24 @@ func (s *smallLog) copyWith(t *testing.T, file int, content []byte) string {
 	return dir
 }
 
-// FuzzSalvage overwrites a part of one file with a patch, and cuts bytes off its end. Salvage returns only entries that
-// were written, in order. It finds the files after the damaged one, and hides no lost end that a crash cannot explain.
+// FuzzSalvage damages one file of a small log: it overwrites a part with a patch, and cuts bytes off the end. Salvage
+// must return only entries that were written, in order. It must find the segments after the damaged one, and hide no
+// lost end that a crash cannot explain. With cleanStop, Salvage is told where the log ended, as after an orderly
+// shutdown.
 func FuzzSalvage(f *testing.F) {
 	s := newSmallLog(f)
-	f.Add(uint8(0), uint16(0), []byte{}, uint16(0), false)
-	f.Add(uint8(0), uint16(20), []byte{0xff}, uint16(0), true)
-	f.Add(uint8(1), uint16(headerSize+4), []byte{0xff, 0xff}, uint16(0), false)
-	f.Add(uint8(1), uint16(headerSize+25), make([]byte, 40), uint16(0), true)
-	f.Add(uint8(0), uint16(headerSize-8), make([]byte, 16), uint16(0), true) // the header and the first record
-	f.Add(uint8(1), uint16(0), make([]byte, headerSize), uint16(0), true)
-	f.Add(uint8(2), uint16(0), []byte{}, uint16(900), false)
+
+	// The seeds have the arguments of the function below: file, at, patch, cut and cleanStop.
+	f.Add(uint8(0), uint16(0), []byte{}, uint16(0), false)                      // no damage
+	f.Add(uint8(0), uint16(20), []byte{0xff}, uint16(0), true)                  // one byte of a header
+	f.Add(uint8(1), uint16(headerSize+4), []byte{0xff, 0xff}, uint16(0), false) // the start of a record
+	f.Add(uint8(1), uint16(headerSize+25), make([]byte, 40), uint16(0), true)   // zeros further in
+	f.Add(uint8(0), uint16(headerSize-8), make([]byte, 16), uint16(0), true)    // the header and the first record
+	f.Add(uint8(1), uint16(0), make([]byte, headerSize), uint16(0), true)       // a whole header
+	f.Add(uint8(2), uint16(0), []byte{}, uint16(900), false)                    // a file without its end
 
 	f.Fuzz(func(t *testing.T, file uint8, at uint16, patch []byte, cut uint16, cleanStop bool) {
+		// Reduce the arguments to a file, an offset and a length that exist.
 		i := int(file) % len(s.files)
 		b := bytes.Clone(s.files[i])
 		copy(b[int(at)%len(b):], patch)
@@ -74,7 +84,8 @@ func FuzzSalvage(f *testing.F) {
 		if cleanStop {
 			opt.End = &s.end
 		}
-		got, err := Salvage(s.copyWith(t, i, b), 0, opt)
+		const noneApplied = 0
+		got, err := Salvage(s.copyWith(t, i, b), noneApplied, opt)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -87,9 +98,10 @@ func FuzzSalvage(f *testing.F) {
 			last = e.Index
 		}
 
-		newest := len(s.files) - 2                                      // the newest segment; the manifest follows it
-		mayBeTorn := i == newest && !cleanStop && len(patch) > 0        // looks like a write that a crash interrupted
-		hidesLoss := !mayBeTorn && !got.Open && got.Last != s.end.Index // Open admits that the end is unknown
+		newest := len(s.files) - 2                               // the newest segment; the manifest follows it
+		mayBeTorn := i == newest && !cleanStop && len(patch) > 0 // looks like a write that a crash interrupted
+		claimsToKnowEnd := !got.Open
+		hidesLoss := !mayBeTorn && claimsToKnowEnd && got.Last != s.end.Index
 		missesLaterFiles := i < newest && last != s.end.Index
 		losesWithoutDamage := bytes.Equal(b, s.files[i]) && len(got.Entries) != len(s.all)
 		if hidesLoss || missesLaterFiles || losesWithoutDamage {

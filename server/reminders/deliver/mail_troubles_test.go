@@ -47,8 +47,8 @@ func TestSilentMailServerNamesImplicitTLS_Slow(t *testing.T) {
 	}
 }
 
-// checkCancellation checks that an attempt ends with its context, because a shutdown and a change of leader wait for
-// it. The server stores a mail to "stuck", but does not confirm it.
+// checkCancellation checks that an attempt to send mail ends when its context does, because a shutdown and a change of
+// leader wait for it. The test server stores a mail to the recipient "stuck", and then withholds its confirmation.
 func (box *mailbox) checkCancellation(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
@@ -59,6 +59,7 @@ func (box *mailbox) checkCancellation(t *testing.T) {
 	cancel()
 	select {
 	case err := <-result:
+		// The advice to use smtps:// is for a server that never speaks. It would mislead here.
 		if err == nil || strings.Contains(err.Error(), "smtps://") {
 			t.Errorf("an unconfirmed mail gave the error %v, want one without advice on TLS", err)
 		}

@@ -26,7 +26,9 @@ type mailbox struct {
 	hosts   *strings.Replacer // replaces IMPLICIT, STARTTLS, PLAIN and LATE with addresses
 }
 
-// newMailbox starts a real mail server for the test, and returns it with a client that trusts its certificate.
+// newMailbox starts a real mail server, Python's aiosmtpd, on loopback until the test ends. It returns the server with
+// a client that trusts its certificate. Tests choose one of its four addresses by the word IMPLICIT, STARTTLS, PLAIN or
+// LATE.
 func newMailbox(t *testing.T) *mailbox {
 	t.Helper()
 	need.Python(t, "aiosmtpd")
@@ -47,6 +49,7 @@ func newMailbox(t *testing.T) *mailbox {
 		t.Fatal(err)
 	}
 
+	// The server reads tls.pem from that folder, and stores the mails there.
 	server := exec.CommandContext(t.Context(), "/usr/bin/python3", "testdata/smtpd.py", box.dir)
 	server.Stderr = t.Output()
 	out, err := server.StdoutPipe()

@@ -30,7 +30,8 @@ type pusher struct {
 	key   *ecdsa.PrivateKey
 }
 
-// newPusher returns a client whose replica holds a new key for signing push messages.
+// newPusher returns a client for Web Push with a fixed clock, and with a replica that holds a new key for signing
+// messages. The mocks of push services check signatures against that key, which is also in p.key.
 func newPusher(t *testing.T) *pusher {
 	r, err := fsm.Open(fsm.Config{Dir: t.TempDir(), NoSync: true, Fatal: func(err error) { t.Error(err) }})
 	if err != nil {
@@ -40,9 +41,11 @@ func newPusher(t *testing.T) *pusher {
 	p := &pusher{t: t, now: time.Unix(1_614_265_330, 0), base: "https://todo.example.org"}
 	p.Client = New(allowPrivate, func() time.Time { return p.now }, r)
 	p.Address = func() string { return p.base }
+
+	// NewPushKey returns the command with which a leader stores a key, or nil once the replica has one.
 	p.apply(p.NewPushKey().Command())
 	p.key, err = p.pushKey()
-	if err != nil || p.NewPushKey() != nil { // a second key must not be offered
+	if err != nil || p.NewPushKey() != nil {
 		t.Fatalf("the next leader does not find the key: %v", err)
 	}
 	return p
@@ -62,14 +65,18 @@ func (p *pusher) send(address string, m *fsm.Message) error {
 // standard mocks a push service that applies RFC 8030, 8291 and 8292. It returns the subject of the sender's token, a
 // signed JWT, or why it refuses the request.
 func (p *pusher) standard(r *http.Request, body []byte) (subject, refusal string) {
+	// The header is "vapid t=HEADER.CLAIMS.SIGNATURE, k=KEY" in base64. The signature covers HEADER.CLAIMS.
 	vapid := regexp.MustCompile(`^vapid t=([\w-]+\.([\w-]+))\.([\w-]{86}), ?k=([\w-]+)$`)
 	parts := vapid.FindStringSubmatch(r.Header.Get("Authorization"))
 	ttl, _ := strconv.Atoi(r.Header.Get("TTL"))
-	if parts == nil || ttl <= 0 || r.Header.Get("Content-Encoding") != "aes128gcm" || len(body) > 4096 {
+	encrypted := r.Header.Get("Content-Encoding") == "aes128gcm"
+	const maxBody = 4096 // the size that every service must accept
+	if parts == nil || ttl <= 0 || !encrypted || len(body) > maxBody {
 		return "", "bad request"
 	}
 	signed, claims, publicKey := parts[1], parts[2], parts[4]
 
+	// The signature is the two numbers of ECDSA, 32 bytes each. It must be by the key that the browser subscribed with.
 	signature := fromBase64(p.t, parts[3])
 	sigR, sigS := new(big.Int).SetBytes(signature[:32]), new(big.Int).SetBytes(signature[32:])
 	hash := sha256.Sum256([]byte(signed))
@@ -77,6 +84,7 @@ func (p *pusher) standard(r *http.Request, body []byte) (subject, refusal string
 		return "", "not the key of the subscription"
 	}
 
+	// The token's audience must be this service.
 	var in struct {
 		Aud, Sub string
 		Exp      int64

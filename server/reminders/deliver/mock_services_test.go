@@ -63,16 +63,20 @@ func discord(r *http.Request, body []byte) (shown, refusal string) {
 		Mentions *struct{ Parse []string } `json:"allowed_mentions"`
 	}
 	const allowedFlags = 1<<2 | 1<<12 // suppress embeds, suppress notifications
-	if !readJSON(r, body, &in) || in.Content == "" || utf8.RuneCountInString(in.Content) > 2000 ||
-		in.Flags&^allowedFlags != 0 {
+	isJSON := readJSON(r, body, &in)
+	badLength := in.Content == "" || utf8.RuneCountInString(in.Content) > 2000
+	hasOtherFlags := in.Flags&^allowedFlags != 0
+	if !isJSON || badLength || hasOtherFlags {
 		return "", `{"message":"Invalid Form Body"}`
 	}
-	if in.Mentions == nil || len(in.Mentions.Parse) > 0 { // mentions are not turned off
+	if in.Mentions == nil || len(in.Mentions.Parse) > 0 { // only an empty list of kinds to parse turns mentions off
 		in.Content = strings.ReplaceAll(in.Content, "@everyone", "MENTION")
 	}
 
-	// Links and escaped signs stay. All other markup disappears.
-	const link, escapedSign, markup = `(https?://\S+)`, `\\([[:punct:]])`, `^[-#>] |^\d+\. |[*_~|<\[\x60]`
+	// Render the Markdown. A link stays ($1), an escaped sign loses its backslash ($2), and markup disappears.
+	const link = `(https?://\S+)`
+	const escapedSign = `\\([[:punct:]])`
+	const markup = `^[-#>] |^\d+\. |[*_~|<\[\x60]` // begins a list item, heading or quote, or is an inline sign
 	return regexp.MustCompile(`(?m)`+link+`|`+escapedSign+`|`+markup).ReplaceAllString(in.Content, "$1$2"), ""
 }
 
