@@ -28,7 +28,8 @@ func startWithSchedule(s *sim, dir string) (*Node, func(*Config)) {
 }
 
 // The schedule makes a backup every 10 s. It keeps the newest three, deletes its own unfinished files, and leaves all
-// other files alone.
+// other files alone. A backup is named todod-NODE-TIME-REV.backup, and is .NAME.tmp while it is written. The rev counts
+// the writes.
 func TestScheduledBackupsRotate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
@@ -72,7 +73,8 @@ func TestScheduledBackupsRotate(t *testing.T) {
 		if err := os.WriteFile(filepath.Join(dir, unfinished), copied[:len(copied)-1], 0o600); err != nil {
 			t.Fatal(err)
 		}
-		// A power failure left these without a header. Another cluster is writing the last one.
+		// These have no header, so only their age tells whether they are abandoned. The first two are older than one
+		// interval, as after a power failure, and must go. The last stays recent, as if another cluster were writing it.
 		headless := map[string]time.Duration{ // the age of each file
 			".todod-n1-20260101T030000Z-5.backup.tmp": time.Hour,
 			".todod-n1-20260102T030000Z-6.backup.tmp": 11 * time.Second,
@@ -89,10 +91,11 @@ func TestScheduledBackupsRotate(t *testing.T) {
 		time.Sleep(55 * time.Second)
 		s.addRoundRobin(1)
 		for name, age := range headless {
-			if _, err := os.Stat(filepath.Join(dir, name)); os.IsNotExist(err) != (age > 0) {
+			wantDeleted := age > 0
+			if _, err := os.Stat(filepath.Join(dir, name)); os.IsNotExist(err) != wantDeleted {
 				t.Errorf("%s, last written %s ago: %v", name, age, err)
 			}
-			_ = os.Remove(filepath.Join(dir, name))
+			_ = os.Remove(filepath.Join(dir, name)) // so that it is not counted below
 		}
 		kept := backupNames(t, dir)
 		for name := range otherFiles {
@@ -104,6 +107,8 @@ func TestScheduledBackupsRotate(t *testing.T) {
 		if scheduled != 3 || slices.Contains(kept, first[0]) || slices.Contains(kept, unfinished) {
 			t.Errorf("%d backups are kept, want the newest 3: %v", scheduled, kept)
 		}
+
+		// Each readable backup of rev 3 holds the three to-dos.
 		for _, name := range kept {
 			b, err := os.Open(filepath.Join(dir, name))
 			if err != nil {
@@ -136,7 +141,7 @@ func TestScheduledBackupsRotate(t *testing.T) {
 		before := backupNames(t, dir)
 		newest := ""
 		for _, name := range before {
-			if strings.HasPrefix(name, "todod-n1-2") {
+			if strings.HasPrefix(name, "todod-n1-2") { // dated 2000, when virtual time begins; the names are sorted
 				newest = name
 			}
 		}

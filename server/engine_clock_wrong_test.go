@@ -26,7 +26,9 @@ type home struct {
 	sent []string // the titles of reminders and alerts
 }
 
-// withHome runs a test on a home in virtual time. set changes the Config of each node.
+// withHome runs a test in virtual time on a cluster with the things that a wrong clock could harm: a session that
+// expires after 30 idle days, and a to-do in the trash. Reminders and alerts are recorded instead of sent. set changes
+// the Config of each node.
 func withHome(t *testing.T, size int, set func(*Config), test func(*home)) {
 	synctest.Test(t, func(t *testing.T) {
 		h := &home{sim: newSim(t)}
@@ -38,8 +40,11 @@ func withHome(t *testing.T, size int, set func(*Config), test func(*home)) {
 
 		ann := h.signIn("n1", "ann")
 		session := fsm.Credential{Hash: fsm.HashSecret("phone"), Person: ann, Idle: 30 * 24 * time.Hour.Milliseconds()}
-		h.change(fsm.SignIn{Credential: session}, fsm.Target{ID: "t", Kind: "ntfy"},
-			fsm.SetSetting{Name: fsm.SettingAlertAfter, Value: "8s"})
+		messageTarget := fsm.Target{ID: "t", Kind: "ntfy"}
+		earlyAlerts := fsm.SetSetting{Name: fsm.SettingAlertAfter, Value: "8s"}
+		h.change(fsm.SignIn{Credential: session}, messageTarget, earlyAlerts)
+
+		// Add a to-do to the list bob, and move it to the trash.
 		h.write(addCommand("bob", "trash").Ops[0])
 		h.write(todo.Op{Kind: todo.Delete, List: "bob", ID: 1})
 		time.Sleep(2 * time.Second)

@@ -27,9 +27,9 @@ import (
 // faultyFSM is a state machine that can be made to apply an entry of the log wrongly, once.
 type faultyFSM struct {
 	raft.BatchingFSM
-	mu    sync.Mutex
-	fault func(*fsm.EntryHeader, *fsm.Command) bool // reports whether it changed something; nil for no fault
-	at    uint64                                    // index of the changed entry
+	mu           sync.Mutex
+	fault        func(*fsm.EntryHeader, *fsm.Command) bool // reports whether it changed something; nil for no fault
+	changedIndex uint64                                    // of the entry that was applied wrongly
 }
 
 func (p *faultyFSM) ApplyBatch(logs []*raft.Log) []any {
@@ -40,29 +40,31 @@ func (p *faultyFSM) ApplyBatch(logs []*raft.Log) []any {
 	return p.BatchingFSM.ApplyBatch(logs)
 }
 
-// corrupt returns the log entry to apply in place of log. It tries the injected fault on each to-do command, and
-// disarms the fault once it has changed something. The original entry stays intact.
+// corrupt returns the log entry to apply in place of log. A test may have set p.fault, a function that alters a to-do
+// command or its entry's header, and reports whether it did. corrupt tries it on each to-do command until it has altered
+// one, and then clears it. The original entry stays intact.
 func (p *faultyFSM) corrupt(log *raft.Log) *raft.Log {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.fault == nil || log.Type != raft.LogCommand {
 		return log
 	}
-	stamp, cmds, err := fsm.DecodeLogEntry(log.Data)
+	header, cmds, err := fsm.DecodeLogEntry(log.Data)
 	if err != nil { // the real state machine deals with it
 		return log
 	}
 
 	var all []*fsm.Command
 	for i := range cmds {
-		if p.fault != nil && cmds[i].Type == fsm.TypeTodo && p.fault(&stamp, &cmds[i]) {
-			p.fault, p.at = nil, log.Index
+		if p.fault != nil && cmds[i].Type == fsm.TypeTodo && p.fault(&header, &cmds[i]) {
+			p.fault = nil // the fault strikes only once
+			p.changedIndex = log.Index
 		}
 		all = append(all, &cmds[i])
 	}
 
 	corrupted := *log
-	corrupted.Data = fsm.EncodeLogEntry(stamp, all)
+	corrupted.Data = fsm.EncodeLogEntry(header, all)
 	return &corrupted
 }
 
@@ -76,7 +78,7 @@ func (p *faultyFSM) inject(wrong func(*fsm.EntryHeader, *fsm.Command) bool) {
 func (p *faultyFSM) faultIndex() uint64 {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.at
+	return p.changedIndex
 }
 
 // applyFaults are the faults that can be injected into a state machine. Each reports whether it changed something.

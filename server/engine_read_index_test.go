@@ -18,26 +18,27 @@ import (
 // readChecker compares linearizable reads with what was acknowledged before each of them began.
 type readChecker struct {
 	*sim
-	newest atomic.Uint64 // rev of the newest acknowledged write
-	reads  sync.Map      // node -> *atomic.Int64: reads that were answered
+	newestAckedRev atomic.Uint64 // the rev counts the cluster's writes
+	answeredReads  sync.Map      // node -> *atomic.Int64
 }
 
 // write adds an entry at a node and records it once it is acknowledged.
 func (w *readChecker) write(id string) error {
 	res, err := w.add(id, "bob", WriteOptions{})
-	for err == nil { // raise newest, unless another writer has a later rev
-		old := w.newest.Load()
-		if res.Rev <= old || w.newest.CompareAndSwap(old, res.Rev) {
+	for err == nil { // raise newestAckedRev, unless another writer has a later rev
+		old := w.newestAckedRev.Load()
+		if res.Rev <= old || w.newestAckedRev.CompareAndSwap(old, res.Rev) {
 			break
 		}
 	}
 	return err
 }
 
-// read reads at a node. It fails the test if a write is missing that was acknowledged before.
+// read makes a linearizable read at a node, and returns the error if the node refuses it. It fails the test if the data
+// lacks a write that was acknowledged before the read began. A rev counts the writes, so comparing revs shows that.
 func (w *readChecker) read(ctx context.Context, id string) error {
 	n := w.node(id)
-	acked := w.newest.Load()
+	acked := w.newestAckedRev.Load()
 	v, err := n.Read(ctx, ReadOptions{Level: Linearizable})
 	if err != nil {
 		return err
@@ -47,22 +48,22 @@ func (w *readChecker) read(ctx context.Context, id string) error {
 		w.t.Errorf("a linearizable read at %s saw rev %d after rev %d was acknowledged", id, v.Rev(), acked)
 	}
 
-	// Count the answered read.
-	count, _ := w.reads.LoadOrStore(id, new(atomic.Int64))
+	// The test uses this count to check that an isolated node answers again after it has returned.
+	count, _ := w.answeredReads.LoadOrStore(id, new(atomic.Int64))
 	count.(*atomic.Int64).Add(1)
 	return nil
 }
 
 // answered returns how many reads a node has answered.
 func (w *readChecker) answered(id string) int64 {
-	if count, ok := w.reads.Load(id); ok {
+	if count, ok := w.answeredReads.Load(id); ok {
 		return count.(*atomic.Int64).Load()
 	}
 	return 0
 }
 
-// startReads runs two readers and one slower writer at every node until stop is called. pause gives the time between
-// reads.
+// startReads runs two readers and one writer at every node until stop is called. Each read fails the test if it misses
+// an acknowledged write. pause gives the time between reads, and a writer waits seven times as long.
 func (w *readChecker) startReads(pause func() time.Duration) (stop func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	var all sync.WaitGroup
@@ -70,13 +71,13 @@ func (w *readChecker) startReads(pause func() time.Duration) (stop func()) {
 		for range 2 {
 			all.Go(func() {
 				for tick.Wait(ctx, pause()) {
-					_ = w.read(ctx, id) // refused while cut off
+					_ = w.read(ctx, id) // a node that is cut off may refuse
 				}
 			})
 		}
 		all.Go(func() {
 			for tick.Wait(ctx, 7*pause()) {
-				_ = w.write(id)
+				_ = w.write(id) // may fail too; only acknowledged writes count
 			}
 		})
 	}

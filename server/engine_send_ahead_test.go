@@ -163,9 +163,9 @@ func TestLeaderLosesEntryThatWasSentAhead(t *testing.T) {
 	}
 }
 
-// checkLostEntry starts a write at the node writer, and stops the leader n1 with fail when only the followers have
-// stored the entry. The write must be applied once, and n1 must be able to lead again. A non-voter, "spare", joins
-// first.
+// checkLostEntry makes the leader n1 lose an entry that it has sent to its followers ahead of its own sync. It starts a
+// write at the node writer, and stops n1 with fail during that sync. The write must be applied once, and n1 must be able
+// to lead again. A non-voter, "spare", joins first. No node may exit, as it would if it took n1 for rolled back.
 func (s *sim) checkLostEntry(writer string, fail func(*sim, string)) {
 	if err := s.joinAsNonVoter("spare"); err != nil {
 		s.t.Fatal(err)
@@ -173,7 +173,7 @@ func (s *sim) checkLostEntry(writer string, fail func(*sim, string)) {
 	s.slowDisks(cardSync, s.ids...)
 	wantTitles := len(s.acked) + 1
 
-	outcome := s.addDuringStall(writer)
+	outcome := s.addDuringStall(writer) // returns while n1 is still syncing the entry
 	sentAhead := s.lastIndex("n2")
 	fail(s, "n1")
 	s.mustStart("n1", nil)

@@ -67,15 +67,16 @@ func (s *slowSim) attach(at string, size int) {
 	}
 }
 
-// awaitTransfer waits until a node has the leader's data. That must take at most twice the time that size bytes need on
-// the slow link, with no election. It returns the distinct problems that the nodes reported meanwhile, as lines such as
-// "n1: n3 not ready".
-func (s *slowSim) awaitTransfer(id string, size int) (said string) {
+// awaitTransfer waits until a node behind the slow link has the leader's data. Counted from when the link became slow,
+// that must take at most twice the time that size bytes need on it, and cause no election. It returns the distinct
+// problems that the nodes reported meanwhile, as lines such as "n1: n3 not ready". Tests look for progress reports
+// there.
+func (s *slowSim) awaitTransfer(id string, size int) (problems string) {
 	s.t.Helper()
 	linkTime := time.Duration(size) * time.Second / time.Duration(s.rate)
-	note := func(line string) {
-		if !strings.Contains(said, line+"\n") {
-			said += line + "\n"
+	addProblem := func(line string) {
+		if !strings.Contains(problems, line+"\n") {
+			problems += line + "\n"
 		}
 	}
 
@@ -83,38 +84,39 @@ func (s *slowSim) awaitTransfer(id string, size int) (said string) {
 		for _, at := range s.running() {
 			c := s.node(at).Cluster()
 			leaderSteppedDown := at == s.lead && c.Leader != at
-			if c.Term > s.term || leaderSteppedDown {
+			termRose := c.Term > s.term
+			if termRose || leaderSteppedDown {
 				s.t.Fatalf("an election after %v:\n%s", time.Since(s.began), s.describe())
 			}
 			if d := s.node(at).Diagnose(); d != nil {
 				for _, p := range d.Problems {
-					note(at + ": " + p.Text)
+					addProblem(at + ": " + p.Text)
 				}
 			}
 			if err := s.node(at).Ready(); err != nil {
-				note("readyz of " + at + ": " + err.Error())
+				addProblem("readyz of " + at + ": " + err.Error())
 			}
 		}
 
 		took := time.Since(s.began)
 		if took > 2*linkTime {
 			s.t.Fatalf("%s is at entry %d of %d after %v, and the bytes need %v\n%s",
-				id, s.node(id).Cluster().Applied, s.node(s.lead).Cluster().Applied, took, linkTime, said)
+				id, s.node(id).Cluster().Applied, s.node(s.lead).Cluster().Applied, took, linkTime, problems)
 		}
 		if s.node(id).Hash() == s.node(s.lead).Hash() {
 			s.t.Logf("%v for bytes that need %v", took, linkTime)
-			return said
+			return problems
 		}
 		time.Sleep(20 * time.Millisecond)
 	}
 }
 
-// wantProgress checks that each source in at has two or more lines in said that match the pattern what.
-func (s *slowSim) wantProgress(said, what string, at ...string) {
+// wantProgress checks that each source in at has two or more lines in problems that match the pattern what.
+func (s *slowSim) wantProgress(problems, what string, at ...string) {
 	s.t.Helper()
 	for _, id := range at {
-		if found := regexp.MustCompile("(?m)^"+id+": "+what+"$").FindAllString(said, -1); len(found) < 2 {
-			s.t.Errorf("want %s to show progress as %q, got:\n%s", id, what, said)
+		if found := regexp.MustCompile("(?m)^"+id+": "+what+"$").FindAllString(problems, -1); len(found) < 2 {
+			s.t.Errorf("want %s to show progress as %q, got:\n%s", id, what, problems)
 		}
 	}
 }
@@ -160,8 +162,8 @@ func TestSlowFollowerCatchesUp_Slow(t *testing.T) {
 			s.slowDown(s.far, c.rate, c.trip)
 			s.attach(s.lead, c.size)
 			s.crash(s.near)
-			said := s.awaitTransfer(s.far, c.size)
-			s.wantProgress(said, s.far+` is catching up: \d+ of \d+ log entries`, s.far, s.lead)
+			problems := s.awaitTransfer(s.far, c.size)
+			s.wantProgress(problems, s.far+` is catching up: \d+ of \d+ log entries`, s.far, s.lead)
 			s.mustAddEntries(s.far, 1)
 		})
 	}
@@ -315,10 +317,10 @@ func TestJoinOverSlowLink_Slow(t *testing.T) {
 			s.slowDown("n4", megabit, 200*time.Millisecond)
 			s.mustStart("n4", func(c *Config) { c.Join = []string{s.lead + ":80"} })
 			before := s.node(s.lead).Cluster().Commit
-			said := s.awaitTransfer("n4", size)
-			s.wantProgress(said, progress, s.ids...)
+			problems := s.awaitTransfer("n4", size)
+			s.wantProgress(problems, progress, s.ids...)
 			if snapshot {
-				s.wantProgress(said, `this node receives the data: \d+ of \d+ MiB`, "readyz of n4")
+				s.wantProgress(problems, `this node receives the data: \d+ of \d+ MiB`, "readyz of n4")
 			}
 
 			s.awaitVoters(4)
@@ -343,9 +345,10 @@ func TestRepairOverSlowLink_Slow(t *testing.T) {
 		size := s.replicaSize()
 		s.slowDown(s.far, megabit, 200*time.Millisecond)
 		s.mustStart(s.far, nil)
-		said := s.awaitTransfer(s.far, size)
-		s.wantProgress(said, s.far+` receives the data: \d+ of \d+ MiB`, s.ids...)
-		s.wantProgress(said, `this node replaces its damaged replica and receives the data: \d+ of \d+ MiB; ask another node`,
+		problems := s.awaitTransfer(s.far, size)
+		s.wantProgress(problems, s.far+` receives the data: \d+ of \d+ MiB`, s.ids...)
+		s.wantProgress(problems,
+			`this node replaces its damaged replica and receives the data: \d+ of \d+ MiB; ask another node`,
 			"readyz of "+s.far)
 		s.await("the repair to leave the status", func() bool { return len(s.node(s.lead).Diagnose().Problems) == 0 })
 	})
@@ -404,10 +407,10 @@ func TestRestoreOverSlowLink_Slow(t *testing.T) {
 			if _, err := s.restore(at, backup); err != nil {
 				s.t.Fatal(err)
 			}
-			said := s.awaitTransfer(s.far, crossings*len(backup))
+			problems := s.awaitTransfer(s.far, crossings*len(backup))
 			if crossings == 1 { // the slow follower is the receiver
-				s.wantProgress(said, s.far+` receives a backup: \d+ of \d+ MiB`, s.ids...)
-				s.wantProgress(said, `this node receives a backup: \d+ of \d+ MiB`, "readyz of "+s.far)
+				s.wantProgress(problems, s.far+` receives a backup: \d+ of \d+ MiB`, s.ids...)
+				s.wantProgress(problems, `this node receives a backup: \d+ of \d+ MiB`, "readyz of "+s.far)
 			}
 		})
 	}

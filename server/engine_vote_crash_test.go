@@ -14,8 +14,9 @@ import (
 	"todod/server/raftlog"
 )
 
-// n3 crashes while it stores a vote, and its vote before that was for n2. n2 lacks three acknowledged writes, and asks n3 in the
-// term of the unfinished vote. It must not win.
+// Raft stores a vote in several writes, so a crash between them could pair the new term with the candidate of an older
+// vote. Here n3 crashes after each of these writes, and its older vote was for n2. n2 lacks three acknowledged writes,
+// and asks n3 for its vote in the new term. It must not win.
 func TestHalfWrittenVote(t *testing.T) {
 	const olderRelease = "an older release stored only the term"
 	for _, crashStep := range []string{
@@ -27,19 +28,21 @@ func TestHalfWrittenVote(t *testing.T) {
 		t.Run(crashStep, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				s := newSim(t)
-				var armed atomic.Bool
-				hardStates := make(chan []byte, 1) // once armed, gets n3's file of term and vote as it is at crashStep
+
+				// Once captureNext is set, the hook copies n3's file of term and vote as it is at crashStep.
+				var captureNext atomic.Bool
+				hardStates := make(chan []byte, 1)
 				dir := filepath.Join(s.dir, "n3", "n3")
 				path := filepath.Join(dir, datadir.HardStateFile)
 				s.set = func(c *Config) {
 					id := c.ID
 					c.step = func(_ context.Context, step string) {
-						if id == "n3" && step == crashStep && armed.CompareAndSwap(true, false) {
-							hardStates <- first(os.ReadFile(path)) // an empty file fails the next start
+						if id == "n3" && step == crashStep && captureNext.CompareAndSwap(true, false) {
+							hardStates <- first(os.ReadFile(path)) // after a failed read, n3 would not start
 						}
 					}
 				}
-				s.leaveOldCandidateBehind()
+				s.leaveOldCandidateBehind() // only n3 runs now; its last vote is for n2, which lacks three writes
 
 				// Leave n3 stopped, with a half-written vote in the next term.
 				voteTerm := s.groupOf("n3").raft().CurrentTerm() + 1
@@ -47,8 +50,8 @@ func TestHalfWrittenVote(t *testing.T) {
 				if crashStep == olderRelease {
 					s.crash("n3")
 					err = storeOnlyVoteTerm(dir, voteTerm)
-				} else {
-					armed.Store(true)
+				} else { // n3 votes for itself; putting the copy back undoes all writes after crashStep
+					captureNext.Store(true)
 					s.groupOf("n3").startElection("a test")
 					halfWritten := <-hardStates
 					s.crash("n3")
@@ -73,8 +76,8 @@ func TestHalfWrittenVote(t *testing.T) {
 	}
 }
 
-// leaveOldCandidateBehind starts three nodes. In the end n3's last vote is for n2, n2 is down and lacks three acknowledged
-// writes, and the leader n1 has crashed.
+// leaveOldCandidateBehind starts three nodes, and prepares an election that n2 must not win. In the end only n3 runs,
+// and its last stored vote is for n2. n2 lacks three acknowledged writes, which n3 and the crashed leader n1 have.
 func (s *sim) leaveOldCandidateBehind() {
 	s.startCluster(3)
 	time.Sleep(2 * pingEvery) // until all nodes have pinged each other
@@ -82,7 +85,7 @@ func (s *sim) leaveOldCandidateBehind() {
 
 	// n3 votes for n2: of two nodes with equal logs, the one with the lower ID campaigns.
 	s.crash("n1")
-	s.awaitWrite("n2")
+	s.awaitWrite("n2") // returns once the election is over
 	s.mustStart("n1", nil)
 	s.awaitEqualReplicas()
 

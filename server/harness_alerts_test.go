@@ -24,13 +24,14 @@ type alertSim struct {
 	got     []string // "SENDER: TITLE. TEXT"
 }
 
-// withAlerts runs a test in virtual time on a cluster whose alerts are recorded. set changes the Config of each node.
+// withAlerts runs a test in virtual time on a cluster that sends an alert when a problem has lasted 8 s. The alerts are
+// recorded in s.got instead of sent. set changes the Config of each node.
 func withAlerts(t *testing.T, size int, set func(*Config), test func(*alertSim)) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &alertSim{sim: newSim(t)}
 		s.set = func(c *Config) {
 			set(c)
-			// send stands for the alerts' target, which a test can make slow or unreachable.
+			// send stands for the alerts' target. A test makes it slow with s.delay, and unreachable with s.offline.
 			c.send = func(ctx context.Context, _ *fsm.Target, m *fsm.Message) error {
 				if m.Alert == nil { // other messages are not recorded
 					return nil
@@ -54,6 +55,7 @@ func withAlerts(t *testing.T, size int, set func(*Config), test func(*alertSim))
 		}
 
 		s.startCluster(size)
+		// Alerts need a target to go to. Its kind does not matter, because send replaces the delivery.
 		for _, cmd := range []fsm.AccountCommand{
 			fsm.Target{ID: "t", Kind: "ntfy"},
 			fsm.SetSetting{Name: fsm.SettingAlertAfter, Value: "8s"},

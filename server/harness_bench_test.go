@@ -11,14 +11,15 @@ import (
 	"time"
 )
 
-// benchCluster starts a cluster of real nodes with sockets, files and fsync.
+// benchCluster starts a cluster of real nodes with sockets, files and fsync. It returns them once all are voters, and
+// closes them when the benchmark ends.
 func benchCluster(b *testing.B, size int) []*Node {
 	b.Helper()
 	nodes := make([]*Node, size)
 	for i := range nodes {
 		id := fmt.Sprintf("n%d", i+1)
 		cfg := Config{ID: id, Data: b.TempDir(), Raft: "127.0.0.1:0", AdvertiseHTTP: id + ":80"}
-		if i > 0 {
+		if i > 0 { // the first node creates the cluster
 			cfg.Join = []string{nodes[0].advertisedRaft}
 		}
 		n, err := Open(cfg)
@@ -37,14 +38,14 @@ func benchCluster(b *testing.B, size int) []*Node {
 // runCallers spreads b.N operations over concurrent callers. op gets the number of the operation, and its caller's
 // random source. It reports the operations per second, and the CPU seconds of the process per 1,000 operations.
 func runCallers(b *testing.B, callers int, op func(n int, r *rand.Rand) error) {
-	var next atomic.Int64
+	var lastTaken atomic.Int64 // the callers take the numbers 1 to b.N from this counter
 	var all sync.WaitGroup
-	before := cpuTime()
+	cpuBefore := cpuTime()
 	b.ResetTimer()
 	for i := range callers {
 		all.Go(func() {
 			r := rand.New(rand.NewPCG(uint64(i), 1))
-			for n := next.Add(1); n <= int64(b.N); n = next.Add(1) {
+			for n := lastTaken.Add(1); n <= int64(b.N); n = lastTaken.Add(1) {
 				if err := op(int(n), r); err != nil {
 					b.Error(err)
 					return
@@ -56,7 +57,8 @@ func runCallers(b *testing.B, callers int, op func(n int, r *rand.Rand) error) {
 	b.StopTimer()
 
 	b.ReportMetric(float64(b.N)/b.Elapsed().Seconds(), "ops/s")
-	b.ReportMetric((cpuTime()-before).Seconds()/float64(b.N)*1000, "cpu-s/1000")
+	cpuSecondsPerOp := (cpuTime() - cpuBefore).Seconds() / float64(b.N)
+	b.ReportMetric(cpuSecondsPerOp*1000, "cpu-s/1000")
 }
 
 // liveHeapBytes returns the size of the live heap.

@@ -122,8 +122,9 @@ func (s *sim) awaitAgreement(id string, index uint64) {
 	s.await(id+" to agree with a majority", func() bool { return s.node(id).group().hooks().Agreed() > index })
 }
 
-// wantNoElection calls disturb under load. Four election timeouts later, the same node must lead the same term, and no
-// node may have campaigned.
+// wantNoElection checks that a disturbance does not cost the leader its office. It calls disturb with the leader's ID
+// while four writers run. Four election timeouts later, the same node must lead the same term, and no node may have
+// campaigned.
 func (s *sim) wantNoElection(disturb func(leader string)) {
 	s.t.Helper()
 	stop := s.startWriters(4)

@@ -54,9 +54,10 @@ func copyTree(t *testing.T, to, from string) {
 	}
 }
 
-// copyRunningFolder copies a folder that goroutines may still write to. It reads the folder until two readings are equal.
+// copyRunningFolder copies a folder that goroutines may still write to. It reads the folder until two readings in a row
+// are equal, so that the copy is a state in which a crash could have left it.
 func copyRunningFolder(to, from string) (err error) {
-	var files, before map[string][]byte
+	var files, before map[string][]byte // the latest two readings: the content of each file by its relative path
 	for before == nil || !maps.EqualFunc(files, before, bytes.Equal) {
 		before = files
 		files, err = readFolder(from)
@@ -85,8 +86,9 @@ func (s *sim) copyDataDir(id string) (data string) {
 	return data
 }
 
-// startCopy starts a second process with a node's ID on data, a copy of the node's folder. The copy of n1 runs on the
-// host n1b. It is closed when the test ends.
+// startCopy starts a second process with a node's ID on data, a copy of the node's folder, as after cloning a machine.
+// The copy of n1 runs on the host n1b, with port 70 for peers and 80 for clients. It is not among the simulator's
+// running nodes, and is closed when the test ends.
 func (s *sim) startCopy(id, data string) *Node {
 	s.t.Helper()
 	host := id + "b"
@@ -127,8 +129,9 @@ func (s *sim) restoreImage(id, image string) {
 	s.mustStart(id, nil)
 }
 
-// keepReplica flushes a node's replica and keeps the file. Once the node is down, undoFlushes puts the file back.
-// A crash alone does not leave later entries unapplied, because a background flush may come just before it.
+// keepReplica saves a node's replica file as it is now. Once the node is down, undoFlushes puts that file back, so the
+// node restarts with all later log entries still to apply. A crash alone would not ensure that, because the replica may
+// be flushed to its file in the background just before.
 func (s *sim) keepReplica(id string) (undoFlushes func()) {
 	s.t.Helper()
 	synctest.Wait() // no flush may change the file while it is read
@@ -157,7 +160,8 @@ const (
 	damageKindCount
 )
 
-// damageFile damages a file in one of several ways.
+// damageFile damages a replica's file as a bad disk or an operator might. kind is one of the four cases below, and r
+// chooses the bits or the length.
 func damageFile(t *testing.T, r *rand.Rand, kind int, path string) {
 	t.Helper()
 	b, err := os.ReadFile(path)
@@ -165,8 +169,9 @@ func damageFile(t *testing.T, r *rand.Rand, kind int, path string) {
 		t.Fatal(err)
 	}
 	switch kind {
-	case flipBits: // all pages except the first ones, which identify a bolt file
-		for i := 2 * 4096; i < len(b); i += 1 + r.IntN(100) {
+	case flipBits: // one bit in about every 50 bytes
+		const metaPagesSize = 2 * 4096 // these two pages stay intact, so the file is still recognised as a bolt file
+		for i := metaPagesSize; i < len(b); i += 1 + r.IntN(100) {
 			b[i] ^= 1 << r.IntN(8)
 		}
 	case truncateFile:
@@ -194,7 +199,7 @@ func breakFile(path string) error {
 
 	for _, f := range fds {
 		if target, err := os.Readlink("/proc/self/fd/" + f.Name()); err != nil || target != path {
-			continue
+			continue // closed meanwhile, or a descriptor of another file
 		}
 		fd, err := strconv.Atoi(f.Name())
 		if err != nil {
@@ -205,7 +210,7 @@ func breakFile(path string) error {
 			return err
 		}
 		defer readOnly.Close()
-		if err := unix.Dup2(int(readOnly.Fd()), fd); err != nil {
+		if err := unix.Dup2(int(readOnly.Fd()), fd); err != nil { // fd now refers to the read-only file
 			return err
 		}
 	}

@@ -44,7 +44,8 @@ func newKey(t *testing.T) (key tls.Certificate, folder string) {
 	return key, folder
 }
 
-// pingAs pings a node with the given key and claimed identity. It returns the reason for the refusal, or peer.Welcome.
+// pingAs tests whom a node admits as a peer. It pings the node to from a new port, which has the given TLS key and
+// claims the given identity. It returns the node's reason for refusing the caller, or peer.Welcome.
 func (s *sim) pingAs(to string, key tls.Certificate, claims peer.Identity) peer.Reason {
 	s.t.Helper()
 	const at = "stranger:70"
@@ -55,10 +56,10 @@ func (s *sim) pingAs(to string, key tls.Certificate, claims peer.Identity) peer.
 		Admit: func(context.Context, peer.Identity, bool) *peer.Refused { return nil },
 	})
 	defer port.Close()
-	port.Learn(to, peer.Logged, s.hostOf(to)+":70")
+	port.Learn(to, peer.Logged, s.hostOf(to)+":70") // tells the port the node's address
 
 	// Call until there is an answer. A node breaks the connection if it has just learned of the caller's removal.
-	err := peer.ErrBroken
+	err := peer.ErrBroken // so that the loop makes the first call
 	for errors.Is(err, peer.ErrBroken) || errors.Is(err, io.EOF) {
 		_, err = port.Client(to).Call(context.Background(), calls.Ping, nil)
 	}

@@ -10,9 +10,9 @@ import (
 	"todod/server/offline"
 )
 
-// crashedCluster creates a cluster of three whose leader crashed last, with writes in progress. Only the leader has
-// these entries, and nobody acknowledged them.
-// best is that leader, which has the newest log.
+// crashedCluster returns a cluster of three in which all nodes have crashed, for tests of recovery. All have 60
+// acknowledged writes. The leader crashed last, and its log alone has further entries that nobody acknowledged. It is
+// returned as best, the node with the newest log.
 func crashedCluster(t *testing.T) (s *sim, best string) {
 	s = newSim(t)
 	s.startCluster(3)
@@ -22,7 +22,7 @@ func crashedCluster(t *testing.T) (s *sim, best string) {
 	s.awaitEqualReplicas()
 
 	best = s.resolve("leader")
-	st := &story{sim: s, aliases: map[string]string{}}
+	st := &story{sim: s, aliases: map[string]string{}} // only for tryMany, which sends many adds at once
 	for _, id := range s.allBut(best) {
 		s.crash(id)
 	}
@@ -44,27 +44,30 @@ func (s *sim) recoverAs(id, host string) {
 	s.await("the recovered node", func() bool { return s.node(host).Ready() == nil })
 }
 
-// withRecoveredCopy runs a test on two machines. The voter n1 is off, and its non-voter n2 was recovered: it runs as a
-// new cluster with the same data.
+// withRecoveredCopy runs a test after the loss of a cluster's only voter, n1. Its non-voter n2 was recovered, and now
+// runs as a new cluster with the same data. n1 is off, and the test may bring it back. Alerts are recorded.
 func withRecoveredCopy(t *testing.T, test func(*alertSim)) {
 	withAlerts(t, 1, func(c *Config) { c.RemoveDeadAfter = minRemoveDeadAfter }, func(s *alertSim) {
 		s.mustAddEntries("n1", 3)
+
+		// n2 starts as a cluster of one, and then joins n1 as a non-voter.
 		s.mustStart("n2", nil)
 		s.await("n2 to lead", func() bool { return s.groupOf("n2").Leadership() != nil })
 		if err := s.node("n2").joinGroup(s.t.Context(), "n1:80", asNonVoter); err != nil {
 			s.t.Fatal(err)
 		}
-		time.Sleep(2 * time.Second)
+		time.Sleep(2 * time.Second) // n2 copies the data
 
 		s.crash("n1")
 		s.crash("n2")
-		s.recoverAs("n2", "n2")
+		s.recoverAs("n2", "n2") // under its own ID, on its own host
 		test(s)
 	})
 }
 
-// wantYields checks that a node has given way to its successor, a member that was recovered as a new cluster. The node
-// refuses changes, invites no clients, and serves only stale reads.
+// wantYields checks that a node of an old cluster has given way to its successor, a former member that was recovered as
+// a new cluster. The node must refuse writes and restores with advice for the operator, fail its health checks, name
+// the successor in its diagnosis, and serve only stale reads.
 func (s *sim) wantYields(id, successor string) {
 	s.t.Helper()
 	n := s.node(id)
@@ -77,7 +80,8 @@ func (s *sim) wantYields(id, successor string) {
 	if !advisesRejoin(err) || !strings.Contains(err.Error(), "todod remove "+successor) {
 		s.t.Errorf("a write at %s gave %v, want the advice to rejoin or to remove %s", id, err, successor)
 	}
-	if n.Ready() == nil || n.ShouldServe(s.t.Context(), "") == nil {
+	const noSharedAddress = "" // the health check as a proxy makes it
+	if n.Ready() == nil || n.ShouldServe(s.t.Context(), noSharedAddress) == nil {
 		s.t.Errorf("%s still invites clients", id)
 	}
 	s.wantDiagnosis(id, successor+" was recovered as a new cluster")
@@ -100,8 +104,8 @@ func (s *sim) wantYields(id, successor string) {
 	}
 }
 
-// wantYieldsAsOldCopy checks that a node knows that it runs on an outdated copy of its folder. It refuses writes and
-// strict reads, invites no clients, and says why.
+// wantYieldsAsOldCopy checks that a node knows that it runs on an outdated copy of its folder. It must refuse a write, a
+// read that insists on being linearizable, and a proxy's health check. Each refusal and its diagnosis must say why.
 func (s *sim) wantYieldsAsOldCopy(id string) {
 	s.t.Helper()
 	n, ctx := s.node(id), s.t.Context()

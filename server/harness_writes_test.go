@@ -13,8 +13,9 @@ import (
 	"todod/server/nodeerr"
 )
 
-// add adds an entry with a unique title at a node. It records the title for checkAckedWrites: an acknowledged entry must
-// be stored, and an entry with an unknown outcome may be.
+// add adds an entry with a unique title to a list, through the node id. It records the title for checkAckedWrites: an
+// acknowledged entry must be stored, and an entry with an unknown outcome may be. A refused entry is not recorded, so
+// the check fails if it is stored.
 func (s *sim) add(id, list string, opt WriteOptions) (fsm.Result, error) {
 	title := fmt.Sprintf("t%d", s.next.Add(1))
 	n := s.node(id)
@@ -117,8 +118,8 @@ func putCommand(list, key string, ttl time.Duration) todo.Command {
 	return todo.Command{Ops: []todo.Op{{Kind: todo.Patch, List: list, Key: key, Create: true, Fields: fields}}}
 }
 
-// titles returns the titles of all entries at a node, read at a level.
-// It fails if a list does not fit one page, or if its IDs do not ascend.
+// titles returns the titles of the entries of all lists at a node, read at a consistency level with full rights. It
+// returns an error if a list does not fit one page, or if its IDs do not ascend, which would be a bug in the replica.
 func (s *sim) titles(id string, level Level) (titles []string, err error) {
 	v, err := s.node(id).Read(context.Background(), ReadOptions{Level: level, Principal: fsm.Root})
 	if err != nil {
@@ -126,7 +127,7 @@ func (s *sim) titles(id string, level Level) (titles []string, err error) {
 	}
 	defer v.Close()
 
-	lists, _ := v.Lists("", "", todo.MaxPage)
+	lists, _ := v.Lists("", "", todo.MaxPage) // unfiltered, from the first list on
 	for _, l := range lists {
 		page, more := v.Entries(l.Name, fsm.Query{Limit: 1 << 20})
 		if more {

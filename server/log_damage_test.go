@@ -23,8 +23,8 @@ func entryWithoutCommands(index uint64) *raft.Log {
 	return &raft.Log{Index: index, Term: 1, Type: raft.LogCommand, Data: data}
 }
 
-// logFolder creates the folder of a member of cluster G with a log of the entries first to last.
-// It returns the node's Config.Data, and the node's own folder in it.
+// logFolder creates the folder of n1, a stopped member of cluster G. Its log has the entries first to last, which change
+// nothing, and it has no replica. It returns the node's Config.Data, and the node's own folder in it.
 func logFolder(t *testing.T, first, last uint64) (data, dir string) {
 	t.Helper()
 	data = t.TempDir()
@@ -39,7 +39,7 @@ func logFolder(t *testing.T, first, last uint64) (data, dir string) {
 	}
 
 	l := openLog(t, dir)
-	const fresh = true // the log has no owner yet
+	const fresh = true // a new log takes entries only after a folder and a cluster have claimed it
 	err = l.Claim(f.State.Folder, "G", fresh)
 	for i := first; i <= last; i++ {
 		err = errors.Join(err, l.StoreLog(entryWithoutCommands(i)))

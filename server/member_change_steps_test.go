@@ -21,9 +21,9 @@ import (
 
 // steps are the places at which a node is killed while the members change. A new step must be added here.
 var steps = []struct {
-	at     string
-	change string
-	joiner bool // kill the joining node
+	at          string
+	change      string // see crashSim.changeMembers
+	killsJoiner bool   // kill the joining node, and not a member
 }{
 	{"add: recorded", "join", false},
 	{"add: configured", "join", false},
@@ -61,7 +61,7 @@ func TestCrashDuringMembershipChange_Slow(t *testing.T) {
 	for i, st := range steps {
 		t.Run(st.change+"/"+st.at, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				c := &crashSim{sim: newSim(t), at: st.at, joiner: st.joiner}
+				c := &crashSim{sim: newSim(t), killStep: st.at, killsJoiner: st.killsJoiner}
 				c.startCluster(3 + 2*(i%2)) // three and five nodes in turn
 				c.run(st.change)
 			})
@@ -72,12 +72,12 @@ func TestCrashDuringMembershipChange_Slow(t *testing.T) {
 // crashSim is a sim that kills one node when it reaches a step.
 type crashSim struct {
 	*sim
-	at     string      // the step
-	joiner bool        // kill the joining node n9, and not a member
-	armed  atomic.Bool // the next node to reach the step is killed
-	hit    atomic.Bool // the kill has happened
-	killed sync.WaitGroup
-	load   sync.WaitGroup
+	killStep    string
+	killsJoiner bool        // kill the joining node n9, and not a member
+	killPending atomic.Bool // the next such node to reach killStep is killed
+	hasKilled   atomic.Bool
+	restarting  sync.WaitGroup // the goroutine that crashes the node and starts it again
+	writers     sync.WaitGroup
 }
 
 // startCluster is sim.startCluster with nodes that can be killed at a step.
@@ -102,26 +102,28 @@ func (c *crashSim) startNode(id string, joins bool) {
 	}
 }
 
-// reached is called at each step of each node. The first time that the chosen kind of node reaches the chosen step, it
-// crashes that node and restarts it later. The goroutine that reached the step does not continue.
+// reached is the hook that each node calls at each of its steps. While a kill is pending, the first node of the chosen
+// kind (the joiner n9, or a member) that reaches killStep is crashed, and restarted 700 ms later. The goroutine that
+// reached the step ends there, as it would in a killed process.
 func (c *crashSim) reached(id, at string) {
 	isJoiner := id == "n9"
-	if at != c.at || isJoiner != c.joiner {
+	if at != c.killStep || isJoiner != c.killsJoiner {
 		return
 	}
-	wasArmed := c.armed.Swap(false)
-	if !wasArmed {
+	wasPending := c.killPending.Swap(false)
+	if !wasPending { // the cluster is still being set up, or the one kill has happened
 		return
 	}
 
-	c.killed.Go(func() {
+	// A crash waits for the node's goroutines, so it needs a goroutine of its own.
+	c.restarting.Go(func() {
 		for c.node(id) == nil { // Open has not returned yet
 			time.Sleep(time.Millisecond)
 		}
 		c.crash(id)
-		c.hit.Store(true)
-		time.Sleep(700 * time.Millisecond) // another node leads by now
-		_, _ = c.start(id, nil)            // two of three must be alive; checkMembers checks that it runs
+		c.hasKilled.Store(true)
+		time.Sleep(700 * time.Millisecond) // long enough for the others to elect a leader
+		_, _ = c.start(id, nil)            // the change may need its vote; checkMembers checks that it runs
 	})
 	runtime.Goexit()
 }
@@ -134,20 +136,23 @@ func (c *crashSim) voters() int {
 	return len(voters(l.group().configuration()))
 }
 
-// retryChange requests a change until it succeeds, at any running node, as an operator would.
+// retryChange asks one running member after another for a membership change, as an operator would, until one reports
+// success. The member that is asked may be killed during the request. The joining node n9 is never asked.
 func (c *crashSim) retryChange(do func(n *Node) error) {
 	c.t.Helper()
 	c.await("the change", func() bool {
 		for _, id := range c.running() {
 			n := c.node(id)
-			if id == "n9" || n == nil || n.Err() != nil { // ask only old members that still run
+			isJoiner := id == "n9"
+			stopped := n == nil || n.Err() != nil // it has crashed or exited
+			if isJoiner || stopped {
 				continue
 			}
 
 			// The request needs its own goroutine, because a kill ends the goroutine that reaches the step.
 			done := make(chan error, 1)
 			go func() {
-				defer close(done) // without an answer after a kill
+				defer close(done) // after a kill, this closes the channel without an answer
 				done <- do(n)
 			}()
 			err, answered := <-done
@@ -159,15 +164,16 @@ func (c *crashSim) retryChange(do func(n *Node) error) {
 	})
 }
 
-// run makes a membership change under load, and checks the members and the writes afterwards. The node that is killed
-// on the way is started again. A joining node is always n9.
+// run makes one membership change while six writers add to-dos. During the change, the hook c.reached kills the first
+// node that reaches c.killStep, and starts it again. Afterwards the cluster must have the members that the change asks
+// for, and every acknowledged write.
 func (c *crashSim) run(change string) {
 	ctx, stop := context.WithCancel(context.Background())
-	defer c.load.Wait()
+	defer c.writers.Wait()
 	defer stop()
 	ids := slices.Clone(c.ids)
 	for i := range 6 {
-		c.load.Go(func() {
+		c.writers.Go(func() {
 			for n := 0; tick.Wait(ctx, 10*time.Millisecond); n++ {
 				_, _ = c.add(ids[(i+n)%3], fmt.Sprintf("l%d", i), WriteOptions{}) // sim.add records the outcome
 			}
@@ -179,20 +185,36 @@ func (c *crashSim) run(change string) {
 		return len(c.acked) > 30
 	})
 
-	// Arm the kill, make the change, and note which members it should leave.
-	wantVoters := c.voters()
+	votersBefore := c.voters()
 	oldLeader := c.resolve("leader")
-	c.armed.Store(true)
-	removed := map[string]bool{}
+	c.killPending.Store(true) // only now, so that no step of the setup causes the kill
+	wantVoters, removed := c.changeMembers(change, votersBefore, oldLeader)
+	c.await("the kill at "+c.killStep, c.hasKilled.Load)
+	c.restarting.Wait()
+
+	c.checkMembers(wantVoters, removed)
+	stop()
+	c.writers.Wait()
+	c.checkAckedWrites()
+}
+
+// changeMembers begins the named change in a cluster of size voters. A joining node is always n9. It returns how many
+// voters the cluster must have once the change is complete, and which nodes must be gone by then.
+func (c *crashSim) changeMembers(change string, size int, oldLeader string) (wantVoters int, removed map[string]bool) {
+	const joinsAtStart = true
+	const ownAddress, addressOfAMember = false, true
+	wantVoters = size
+	removed = map[string]bool{}
+
 	switch change {
 	case "join":
-		c.startNode("n9", true)
+		c.startNode("n9", joinsAtStart)
 		wantVoters++
-	case "command", "refusal": // n9 already runs when it is told to join
-		c.joinByCommand(change == "refusal")
-		if change == "command" {
-			wantVoters++
-		}
+	case "command": // n9 already runs when it is told to join
+		c.joinByCommand(ownAddress)
+		wantVoters++
+	case "refusal": // the cluster refuses n9 for its address, so the members stay the same
+		c.joinByCommand(addressOfAMember)
 	case "remove":
 		follower := c.followers()[0]
 		c.retryChange(func(n *Node) error { return n.RemoveMember(context.Background(), follower) })
@@ -202,30 +224,26 @@ func (c *crashSim) run(change string) {
 		c.retryChange(func(n *Node) error { return n.RemoveMember(context.Background(), oldLeader) })
 		removed[oldLeader] = true
 		wantVoters--
-	case "transfer":
+	case "transfer": // to a voter of the leader's choice
 		c.retryChange(func(n *Node) error { return n.Transfer(context.Background(), "") })
-	case "replace":
+	case "replace": // n9 takes the place of a dead follower, so the number of voters stays
 		follower := c.followers()[0]
 		c.crash(follower)
-		c.startNode("n9", true)
+		c.startNode("n9", joinsAtStart)
 		c.retryChange(func(n *Node) error { return n.RemoveMember(context.Background(), follower) })
 		removed[follower] = true
 	}
-
-	c.await("the kill at "+c.at, c.hit.Load)
-	c.killed.Wait()
-	c.checkMembers(wantVoters, removed)
-	stop()
-	c.load.Wait()
-	c.checkAckedWrites()
+	return wantVoters, removed
 }
 
-// joinByCommand makes n9, a cluster of one, join by command. To be refused it uses an address of another node.
-// The result is only logged, because n9 may be killed before it has an answer.
-func (c *crashSim) joinByCommand(refused bool) {
-	c.startNode("n9", false)
+// joinByCommand starts n9 as a cluster of one, and then tells it to join the cluster of n1. If takesAddress is set, n9
+// claims the HTTP address of the member n2, so the cluster refuses it. The result is only logged, because n9 may be
+// killed before it has an answer.
+func (c *crashSim) joinByCommand(takesAddress bool) {
+	const joinsAtStart = false
+	c.startNode("n9", joinsAtStart)
 	c.await("a cluster of one", func() bool { return c.node("n9").Ready() == nil })
-	if refused {
+	if takesAddress {
 		c.node("n9").cfg.AdvertiseHTTP = "n2:80"
 	}
 
@@ -258,7 +276,7 @@ func (c *crashSim) checkMembers(size int, removed map[string]bool) {
 		if c.node(id) != nil {
 			continue
 		}
-		if _, err := c.start(id, nil); err != nil && !removed[id] {
+		if _, err := c.start(id, nil); err != nil && !removed[id] { // a removed node may refuse to start
 			c.t.Errorf("start %s: %v", id, err)
 		}
 	}
@@ -268,11 +286,13 @@ func (c *crashSim) checkMembers(size int, removed map[string]bool) {
 		return l != nil && c.voters() == size && len(l.group().configuration().Servers) == size
 	})
 	conf := c.leader().group().configuration()
+
+	// A removed node that still runs must exit: cleanly, or because the members refuse its folder.
 	for id := range removed {
 		if _, in := findServer(conf, id); in {
 			c.t.Errorf("%s was removed and is in the cluster", id)
 		}
-		if n := c.node(id); n != nil { // it learns of the removal now or after its restart
+		if n := c.node(id); n != nil {
 			<-n.Done()
 			if code := n.Err().Code; code != 0 && code != nodeerr.ExitFolderRefused {
 				c.t.Errorf("%s exited with %+v, want code 0 or ExitFolderRefused", id, n.Err())
@@ -281,6 +301,7 @@ func (c *crashSim) checkMembers(size int, removed map[string]bool) {
 		}
 	}
 
+	// Each remaining member runs, votes and takes a write.
 	for _, s := range conf.Servers {
 		if s.Suffrage != raft.Voter || c.node(string(s.ID)) == nil {
 			c.t.Errorf("%s has no vote, or does not run", s.ID)

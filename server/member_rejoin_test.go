@@ -38,8 +38,9 @@ func TestJoinContinuesAfterACrashAtEachStep_Slow(t *testing.T) {
 	}
 }
 
-// crashWhileJoining lets a new node join, crashes it at the given step, and starts it again. It returns false if the node
-// got its vote in fewer steps.
+// crashWhileJoining lets a new node join the two voters, crashes it at the step with the given number, and starts it
+// again. A step is any point at which the node calls its test hook, counted from the request to join. It returns false,
+// without a crash, if the node got its vote in fewer steps.
 func (s *sim) crashWhileJoining(id string, step int64) bool {
 	// A node cannot be stopped from within a step. So the step cuts its connections and copies its folder to image.
 	folder, image := filepath.Join(s.dataDir(id), id), filepath.Join(s.dir, "image")
@@ -67,13 +68,13 @@ func (s *sim) crashWhileJoining(id string, step int64) bool {
 	defer cancel()
 	_ = s.node(id).JoinGroup(ctx, token) // it fails if the node has crashed
 	s.await("a crash or a vote", func() bool { return crashed.Load() || len(s.groupOf("n1").VoterIDs()) == 3 })
-	unreached := stepsLeft.Swap(-1) // also calls the crash off
-	if unreached > 0 {
+	stepsNotReached := stepsLeft.Swap(-1) // from here on, no step causes a crash
+	if stepsNotReached > 0 {
 		return false
 	}
 
 	// Restart the node on its folder as it was at the step.
-	s.await("the image", crashed.Load)
+	s.await("the image", crashed.Load) // the step may still be copying the folder
 	s.crash(id)
 	if err := os.RemoveAll(folder); err != nil {
 		s.t.Fatal(err)
@@ -115,8 +116,9 @@ func TestCopyCannotJoinWhileTheOriginalAnswers(t *testing.T) {
 	})
 }
 
-// imageOfAcceptedNode lets a node ask to join, and keeps the answer from it until deliver is called. It returns the --data of a
-// copy of the node's folder.
+// imageOfAcceptedNode starts a node that asks to join n1, and pauses it once the cluster has accepted it, before it
+// acts on that answer. It returns a data directory with a copy of the node's folder at that moment. deliver lets the
+// node go on.
 func (s *sim) imageOfAcceptedNode(id string) (data string, deliver func()) {
 	var accepted atomic.Bool
 	delivered := make(chan struct{})
@@ -129,7 +131,7 @@ func (s *sim) imageOfAcceptedNode(id string) (data string, deliver func()) {
 			accepted.Store(true)
 			select {
 			case <-delivered:
-			case <-ctx.Done():
+			case <-ctx.Done(): // the test has stopped the node instead
 			}
 		}
 	})

@@ -43,11 +43,11 @@ func (s *sim) isolateOnCandidacy(id string) <-chan struct{} {
 	return lost
 }
 
-// isolateOnVoteRequest cuts off the next candidate when the leader gets its vote request. The other nodes
-// cannot answer the candidate earlier.
+// isolateOnVoteRequest makes the next election fail after it has ended the leader's term. When the leader gets a vote
+// request, the candidate is cut off. Every node holds back its vote until then, so no vote reaches the candidate.
 func (s *sim) isolateOnVoteRequest() {
 	leader := s.resolve("leader")
-	lost := make(chan struct{})
+	isolated := make(chan struct{})
 	var once sync.Once
 
 	for _, id := range s.running() {
@@ -59,11 +59,12 @@ func (s *sim) isolateOnVoteRequest() {
 
 			if id == leader {
 				once.Do(func() {
-					s.isolate(string(request.ID))
-					close(lost)
+					candidate := string(request.ID)
+					s.isolate(candidate)
+					close(isolated)
 				})
 			}
-			<-lost // blocks this node's Raft, and so its vote, until the candidate is cut off
+			<-isolated // observers run in Raft's main goroutine, so this delays the node's vote
 		})
 	}
 }

@@ -45,14 +45,16 @@ func (s *sim) newClaimant(secret string) claimant {
 	return claimant{key: key, folder: folder, secret: secret}
 }
 
-// claim calls n1 as its member n2, with the claimant's key and a proof of the claimant's secret. It reports whether n1
-// yields, which means that n1 takes itself for an old copy of its folder.
+// claim tries to convince the single node n1 that it runs on an old copy of its folder. It calls n1 as n2, a member that
+// such a copy would not know, with the claimant's key and a proof that the claimant has the cluster's secret. It reports
+// whether n1 believes that and yields, which means that it refuses writes.
 func (s *sim) claim(c claimant) bool {
 	called := s.node("n1").identity()
 	cfg := peer.Config{Key: c.key, Lookup: s.net.lookup, Dial: s.dialFrom("caller:70"),
 		Self: func() peer.Identity { return peer.Identity{Group: called.Group, Node: "n2", Folder: c.folder} }}
 
-	// The proof is computed from the binding, a value that is unique to each connection.
+	// ask connects and sends the claim. question computes it from the binding, a value that is unique to each TLS
+	// connection, so that a proof is of no use on another connection.
 	ask := func(ctx context.Context, addr string, question func([]byte) string) (peer.Identity, string, []byte, error) {
 		who, answer, binding, err := peer.Ask(ctx, &cfg, addr, func(binding []byte) string {
 			if c.binding != nil { // replay the proof of another connection
@@ -65,7 +67,7 @@ func (s *sim) claim(c claimant) bool {
 		}
 		return who, answer, binding, nil
 	}
-	const noMajority = false
+	const noMajority = false // the caller does not report that its cluster lacks a majority
 	return joining.Asker(ask).Claim(s.t.Context(), "n1:70", called, c.secret, noMajority)
 }
 

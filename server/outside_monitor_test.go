@@ -39,8 +39,9 @@ func (s *beatSim) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
-// withBeats runs a test on a cluster whose beats, the leader's regular calls to an outside monitor, are recorded instead
-// of sent. While s.hangs is set, each beat times out.
+// withBeats runs a test in virtual time on a cluster whose beats, the leader's regular calls to an outside monitor, are
+// recorded as "SENDER URL" instead of sent. While the test sets s.hangs, the monitor does not answer, so each beat times
+// out.
 func withBeats(t *testing.T, size int, test func(*beatSim)) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &beatSim{sim: newSim(t)}
@@ -56,7 +57,7 @@ func withBeats(t *testing.T, size int, test func(*beatSim)) {
 			}
 		}
 		s.startCluster(size)
-		s.wantRecordsWithin(3 * time.Second) // no beat without a URL
+		s.wantRecordsWithin(3 * time.Second) // expects no beat in these 3 s, because no monitor's URL is set yet
 		test(s)
 	})
 }

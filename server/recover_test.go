@@ -101,14 +101,15 @@ func TestRecover(t *testing.T) {
 	})
 }
 
-// restartOldCluster starts the lost nodes, a majority of the old cluster, beside the recovered node. It checks that they
-// refuse writes and do not disturb the new cluster, and stops them again.
+// restartOldCluster starts the two nodes that were given up for lost, beside the node that was recovered as a new
+// cluster. They are a majority of the old cluster, but must yield to the new one: they refuse writes, and do not
+// disturb it. In the end it stops them again.
 func restartOldCluster(t *testing.T, s *sim, recovered, oldCluster string) {
 	lost := s.allBut(recovered)
 	for _, id := range lost {
 		s.mustStart(id, nil)
 	}
-	time.Sleep(3 * time.Second)
+	time.Sleep(3 * time.Second) // until they have learned of the recovery
 	for _, id := range lost {
 		s.wantYields(id, recovered)
 	}
@@ -391,12 +392,14 @@ func checkStart(t *testing.T, data, id string, untouched, done bool) {
 	}
 }
 
-// checkRecovered checks that a recovery has kept the old files and left no temporary files. It then starts the node, which
-// must have the acknowledged writes of the crashed cluster, unless it was recovered to join a target.
+// checkRecovered checks the folder data of the node id after a complete recovery. It must hold the old files aside, and
+// no temporary files. The node is then started in a new simulator. If target is "", it was recovered as a new cluster,
+// and must have the acknowledged writes of the crashed cluster. Otherwise it was recovered to join n9, and must take
+// writes there.
 func checkRecovered(t *testing.T, crashed *sim, data, id, target string) {
 	t.Helper()
 	kept, err := filepath.Glob(filepath.Join(data, id, "before-recover-*", "*"))
-	if err != nil || len(kept) != 5 {
+	if err != nil || len(kept) != 5 { // the hard state, the log, the replica, the node's state and its key
 		t.Errorf("kept aside: %q, %v, want 5 files", kept, err)
 	}
 	if left, _ := filepath.Glob(filepath.Join(data, id, "*.tmp")); len(left) > 0 {

@@ -24,6 +24,7 @@ func withSharedAddress(t *testing.T, test func(*homeSim)) {
 		h.addrs.Store(id, "10.0.0.1/24")
 	}
 
+	// A test stores a machine's addresses in CIDR notation, separated by spaces. If it deletes them, listing fails.
 	fakeInterfaces := func(c *Config) {
 		id := c.ID
 		c.interfaceAddrs = func() (all []net.Addr, err error) {
@@ -40,7 +41,7 @@ func withSharedAddress(t *testing.T, test func(*homeSim)) {
 	}
 	withAlerts(t, 3, fakeInterfaces, func(s *alertSim) {
 		h.alertSim = s
-		h.share(testSharedAddress)
+		h.share(testSharedAddress) // configures the address in the cluster, but gives it to no machine
 		test(h)
 	})
 }

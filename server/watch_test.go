@@ -25,13 +25,14 @@ func (s *sim) openStreams(ids ...string) (streams []*stream) {
 	return streams
 }
 
-// wantPromptEvents adds to-dos at the leader, and checks how long after each answer the streams get its event.
+// wantPromptEvents adds to-dos at the leader in five rounds. In each, every stream of changes must get the event of the
+// last write within the given time after the leader's answer. In the end, all events must match the leader's replica.
 func (s *sim) wantPromptEvents(streams []*stream, within time.Duration) {
 	s.t.Helper()
 	for i := range 5 {
 		s.mustAddEntries(s.resolve("leader"), 1+i%2) // one or two writes in a row
 		answered := time.Now()
-		_, rev := s.leader().group().replica.Applied()
+		_, rev := s.leader().group().replica.Applied() // the revision of that write, which its event carries
 		for _, st := range streams {
 			s.await("an event at "+st.node, func() bool {
 				return slices.ContainsFunc(st.events(), func(e streamEvent) bool { return e.rev == rev })
