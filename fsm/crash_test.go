@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"path/filepath"
 	"strings"
@@ -226,7 +227,7 @@ func TestInstalledSnapshotUsesRaftMetadata(t *testing.T) {
 }
 
 // A follower refuses a snapshot, which is the leader's replica file, if it is damaged or truncated. Its own state does
-// not change. The file has unused bytes, so some files with a flipped bit may be accepted.
+// not change. The file has unused bytes, so a file with a flipped bit may be accepted if all its rows are intact.
 func TestDamagedSnapshotIsRefused(t *testing.T) {
 	leader := newNode(t)
 	applyWorkload(leader, 0, 40)
@@ -236,6 +237,9 @@ func TestDamagedSnapshotIsRefused(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	intact := filepath.Join(copyDir(t, leader.dir), FileName) // the leader has locked its own file
+	leaderRows := rowsOfFile(t, intact)
+
 	files := map[string][]byte{
 		"empty":    {},
 		"garbage":  bytes.Repeat([]byte("garbage "), 4096),
@@ -260,16 +264,22 @@ func TestDamagedSnapshotIsRefused(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		waiting := n.r.received.path // an accepted file waits there for its installation
 		io.Copy(sink, bytes.NewReader(file))
 		err = sink.Close()
-		if err == nil && len(file) > 0 { // a sink without bytes has received no replica
-			accepted++ // the bit was in a page that is not in use
-			if !strings.HasPrefix(name, "bit") {
-				t.Errorf("%s was accepted", name)
+		if err != nil || len(file) == 0 { // a sink without bytes closes without an error
+			if n.r.received.path != waiting {
+				t.Errorf("%s waits for its installation, want it refused", name)
 			}
-			if _, err := os.Stat(n.r.received.path); err != nil { // an accepted file waits there for its installation
-				t.Error(err)
-			}
+			continue
+		}
+
+		accepted++
+		if !strings.HasPrefix(name, "bit") {
+			t.Errorf("%s was accepted", name)
+		}
+		if !maps.Equal(rowsOfFile(t, n.r.received.path), leaderRows) {
+			t.Errorf("%s was accepted with other rows than the leader's", name)
 		}
 	}
 	if refused := len(files) - accepted; refused < 10 {

@@ -49,6 +49,29 @@ func editRows(t *testing.T, n *node, change func(b *bolt.Bucket) error) {
 	}
 }
 
+// rowsOfFile returns the rows of a replica file that is not in use. It leaves out the meta row, which the receiver of
+// a snapshot rewrites.
+func rowsOfFile(t *testing.T, path string) map[string]string {
+	t.Helper()
+	db, err := bolt.Open(path, 0o600, &bolt.Options{ReadOnly: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	values := map[string]string{}
+	err = db.View(func(tx *bolt.Tx) error {
+		return tx.Bucket(rowsBucket).ForEach(func(key, value []byte) error {
+			values[string(key)] = string(value)
+			return nil
+		})
+	})
+	if err := errors.Join(err, db.Close()); err != nil {
+		t.Fatal(err)
+	}
+	delete(values, string(metaKey))
+	return values
+}
+
 // recoverError calls f and returns the error that a View method panicked with.
 func recoverError(f func()) (err error) {
 	defer func() {
