@@ -108,15 +108,18 @@ func TestScheduledBackupsRotate(t *testing.T) {
 			t.Errorf("%d backups are kept, want the newest 3: %v", scheduled, kept)
 		}
 
-		// Each readable backup of rev 3 holds the three to-dos.
+		// Each scheduled backup is readable, and holds the three to-dos.
 		for _, name := range kept {
+			if _, isOther := otherFiles[name]; isOther || name == "todod-n1-folder.backup" {
+				continue
+			}
 			b, err := os.Open(filepath.Join(dir, name))
 			if err != nil {
 				t.Fatal(err)
 			}
 			about, err := fsm.CheckBackup(b)
 			b.Close()
-			if err == nil && strings.HasSuffix(name, "-3.backup") && (about.Entries != 3 || about.Node != "n1") {
+			if err != nil || about.Entries != 3 || about.Node != "n1" {
 				t.Errorf("the backup %s holds %+v, %v, want 3 entries of n1", name, about, err)
 			}
 		}
