@@ -77,7 +77,8 @@ func TestActivityAmongOtherLists(t *testing.T) {
 
 // activityAmongOtherLists checks the paging of a list's activity, its feed of recent changes. It separates two changes
 // of the list l by more changes of another list than one page may scan. The first page must have onFirstPage of the
-// two changes, and all pages together must have both.
+// two changes: 1 if the node's layout scans other lists too, and 2 if it skips them. All pages together must have both,
+// also for eve, with whom l is shared.
 func activityAmongOtherLists(t *testing.T, n *node, onFirstPage int) {
 	n.addPeople("ann", "eve")
 	n.do(as("ann", shareOp("l", "eve", todo.Write)), as("eve", addOp("ann/l", "first")))

@@ -16,8 +16,9 @@ func movedAndBack(n *node, who string) uint64 {
 	return n.do(as(who, todo.Op{Kind: todo.Undo, Rev: rev}))[0].Rev
 }
 
-// A move from l to m was undone. Each undo of the last undo is a real move again: a snooze follows the subtask, and the
-// old list points to the new place and has nothing to restore from its trash.
+// A to-do with a subtask was moved from l to m, and an undo has brought it back. Undoing that undo moves it to m again,
+// and each further undo moves it the other way. Each time, a snooze follows the subtask. The list that the to-do left
+// reports it as moved, and has no copy in its trash.
 func TestRedoneMoveIsAMove(t *testing.T) {
 	const parent, subtask = 1, 2 // entry IDs in both lists
 	n := newFamily(t)

@@ -210,13 +210,15 @@ func TestSlowLeaderStaysInOffice(t *testing.T) {
 // must not commit before that follower has it.
 func TestOnlyReceivedEntriesCommit(t *testing.T) {
 	withSlowSim(t, func(s *slowSim) {
+		// The follower far misses the photo, and returns behind a slow link.
 		s.crash(s.far)
 		s.attach(s.lead, mib)
 		s.slowDown(s.far, megabit, 0)
 		s.mustStart(s.far, nil)
 		s.await("the follower to hear the leader", func() bool { return s.node(s.far).Cluster().Leader != "" })
-		s.crash(s.near)
 
+		// Without the other follower, each commit needs far. Closing far's connections makes the leader send again.
+		s.crash(s.near)
 		before := s.node(s.lead).Cluster().Commit
 		go func() { _, _ = s.add(s.lead, "bob", WriteOptions{}) }() // add records the outcome
 		s.net.closeStreams(s.far+":70", "")                         // the next message holds the photo and the new entry

@@ -88,7 +88,8 @@ func TestLogThatEndsBeforeItsReplica(t *testing.T) {
 
 // A crash at any step of these operations leaves a log that starts, although some leave it shorter than the replica.
 // Each begins with the entries 1 to 5, of which 3 are applied. ExpectReplica announces a snapshot, and install puts the
-// snapshot in place at an index.
+// snapshot in place at an index. Raft deletes the start of its log when a snapshot covers it, and the end of its log
+// when a new leader replaces it.
 func TestNoFalseAlarmAtAnyStep(t *testing.T) {
 	store := func(l *Log, index uint64) error { return l.StoreLog(&raft.Log{Index: index, Term: 1}) }
 	for name, operation := range map[string]func(l *Log, install func(uint64)) error{

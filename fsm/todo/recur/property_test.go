@@ -111,9 +111,10 @@ func TestNextIsMonotone(t *testing.T) {
 		if a.After(b) {
 			a, b = b, a
 		}
-		afterA, _, foundA := r.next(a, early, nil)
+		afterA, _, foundA := r.next(a, early, nil) // early precedes all dates, so no match has passed
 		afterB, _, foundB := r.next(b, early, nil)
 		outOfOrder := foundA && foundB && afterA.After(afterB)
+		// The search has a horizon, so a later start may find a date that an earlier start misses, but not on one day.
 		sameDayDisagrees := foundB && !foundA && b.Sub(a) < time.Hour
 		if outOfOrder || sameDayDisagrees {
 			t.Fatalf("%s: after %s comes %s, after %s %s", r, a, afterA, b, afterB)
