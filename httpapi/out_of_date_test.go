@@ -238,6 +238,7 @@ func (c *outdatedCluster) judge(r *web.Route, excused bool) {
 
 // A node that is out of date never answers as if it were current. The table of routes includes CalDAV, feeds and public
 // links. Writes are judged too, because a refusal such as 404 also tells of the data.
+// The cases run one at a time, because the requests of one would starve the joins of another.
 func TestOutOfDateNodeGivesNoOldAnswer_Slow(t *testing.T) {
 	need.Target(t, "slow-test")
 	for _, state := range []struct {
@@ -251,7 +252,6 @@ func TestOutOfDateNodeGivesNoOldAnswer_Slow(t *testing.T) {
 	} {
 		for suffix, hasAccounts := range map[string]bool{" without accounts": false, " with accounts": true} {
 			t.Run(state.name+suffix, func(t *testing.T) {
-				t.Parallel()
 				c := &outdatedCluster{Cluster: apitest.Cluster{T: t, IDs: map[string]string{"ann": fsm.NewID()}}}
 				c.start(0)
 				if hasAccounts {
