@@ -50,6 +50,7 @@ var writingModes = []string{
 	"done bob 1", "undone bob 1", "undone bob --filter done", "restore home 7", "order bob 1 --last",
 	"mv bob 1 home", "mv bob 1 2 home --copy", "mv bob home --copy --filter open", "undo", "redo",
 	"list bob --title Things", "edit bob 1 --file TEXT", "TODO_LIST=bob done 2", "TODO_LIST=bob rm --filter done",
+	"swap chores 1 eve", "news --seen", "token --phone",
 }
 
 // effect is the first write of a line, and what the line printed to standard error.
@@ -60,6 +61,12 @@ type effect struct{ write, stderr string }
 func TestNoOptionIsIgnored_Slow(t *testing.T) {
 	need.Target(t, "slow-test")
 	h := newHousehold(t)
+	eve := h.invite("ann", "eve")
+	h.script("share chores eve", "add chores Bins every week --rotation me,eve")
+	eve.script("comment ann/chores 1 hello") // news for ann
+	token, _, _ := h.streams("token judge")  // a login holds only for the node's own address
+	h.env["TODO_TOKEN"] = strings.TrimSpace(token)
+
 	recorder := &clitest.WriteRecorder{Node: httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: h.node.HTTP})}
 	proxy := httptest.NewServer(recorder)
 	defer proxy.Close()
