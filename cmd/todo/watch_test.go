@@ -3,42 +3,32 @@ package main
 import (
 	"io"
 	"net/http"
-	"net/http/httptest"
-	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
+
+	"github.com/spf13/cobra"
+
+	"todod/httpapi/api"
 )
 
-// The node refuses the first stream, serves the second for longer than --timeout, and then stops.
+// A node refuses a watch, and later a node gives no answer. The refusal explains the second failure only if it came
+// within --timeout. Otherwise the stream has worked in between.
 func TestWatchNamesOnlyTheLastOutage(t *testing.T) {
-	t.Parallel()
-	hasRefused := false
-	node := httptest.NewUnstartedServer(nil)
-	node.Config.SetKeepAlivesEnabled(false)
-	node.Config.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch {
-		case r.URL.Path != "/v1/events":
-			w.WriteHeader(http.StatusNotFound)
-		case !hasRefused:
-			hasRefused = true
-			w.Header().Set("Content-Type", "application/problem+json")
-			w.WriteHeader(http.StatusServiceUnavailable)
-			_, _ = io.WriteString(w, `{"status":503,"code":"behind","detail":"the first outage"}`)
-		default:
-			w.Header().Set("Content-Type", "text/event-stream")
-			w.(http.Flusher).Flush()
-			time.Sleep(1100 * time.Millisecond)
-			node.Listener.Close()
-		}
-	})
-	node.Start()
-	defer node.Close()
-	stopped := httptest.NewServer(nil)
-	stopped.Close()
-	h := &household{t: t, env: map[string]string{"HOME": t.TempDir(), "TODO_SERVER": node.URL + "," + stopped.URL}}
+	const timeout = 10 * time.Second
+	for between, wantKept := range map[time.Duration]bool{timeout / 2: true, 2 * timeout: false} {
+		synctest.Test(t, func(t *testing.T) {
+			watch := &tries{app: &app{}, cmd: &cobra.Command{}, keepTrying: true, silent: map[string]bool{}}
+			watch.app.Servers = []string{"n1", "n2"}
+			watch.app.Timeout = timeout
 
-	out, code := h.try("watch --all --timeout 1s")
-	if code != 5 || strings.Contains(out, "the first outage") {
-		t.Errorf("the watch exited with %d, want 5 without the reason of the first outage: %s", code, out)
+			watch.recordFailure("n1", &api.Error{Problem: api.Problem{Status: http.StatusServiceUnavailable}})
+			time.Sleep(between)
+			watch.recordFailure("n2", io.EOF)
+
+			if kept := watch.lastResponse != nil; kept != wantKept {
+				t.Errorf("after %s, the refusal is kept as the reason: %t, want %t", between, kept, wantKept)
+			}
+		})
 	}
 }
