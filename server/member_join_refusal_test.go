@@ -36,7 +36,7 @@ func TestSecondJoinOfALaggingMember(t *testing.T) {
 	})
 }
 
-// A member cannot join its own cluster again. Only a non-voter is told how to get a vote instead.
+// A member cannot join its own cluster again. Only the refusal of a non-voter says how to get a vote instead.
 func TestSecondJoinOfANonVoterNamesPromote(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)

@@ -59,7 +59,7 @@ func (s *smallLog) copyWith(t *testing.T, file int, content []byte) string {
 
 // FuzzSalvage damages one file of a small log: it overwrites a part with a patch, and cuts bytes off the end. Salvage
 // must return only entries that were written, in order. It must find the segments after the damaged one, and hide no
-// lost end that a crash cannot explain. With cleanStop, Salvage is told where the log ended, as after an orderly
+// lost end that a crash cannot explain. With cleanStop, Salvage gets the end of the log, as after an orderly
 // shutdown.
 func FuzzSalvage(f *testing.F) {
 	s := newSmallLog(f)
