@@ -98,10 +98,9 @@ func TestE2ERolledBackFounderReplacesItself_Slow(t *testing.T) {
 	need.Target(t, "slow-test")
 	t.Parallel()
 	g := newGroup(t, 1)
-	n1, image := g.nodes[0], t.TempDir()
-	n1.terminate()
-	n1.copyTo(image)
-	n1.start()
+	n1 := g.nodes[0]
+	n1.awaitPushKey()
+	image := n1.takeImage()
 	for _, id := range []string{"n2", "n3"} {
 		n := newNode(t, id, "--join", n1.HTTP)
 		n.start()
@@ -118,6 +117,21 @@ func TestE2ERolledBackFounderReplacesItself_Slow(t *testing.T) {
 
 	g.waitVoters(3)
 	n1.wantTitles("bob", []string{"kept"})
+}
+
+// awaitPushKey waits until a new cluster has stored its key for Web Push, which can be just after it is ready.
+// The members prove their claims with that key, so an image without the key would not yield.
+func (n *node) awaitPushKey() {
+	waitFor(n.t, n.ID+" to store its key for Web Push", func() error {
+		answer, err := n.get("/v1/reminders")
+		if err != nil {
+			return err
+		}
+		if !strings.Contains(answer.body, `"push_key"`) {
+			return fmt.Errorf("status %d: %s", answer.status, answer.body)
+		}
+		return nil
+	})
 }
 
 // rollBack kills a node, and starts it with an image of its folder.
