@@ -59,32 +59,40 @@ func (r *run) awaitIdle(nodes []*node) []resourceUsage {
 
 // How much more a process may use after a part of the run than after a restart.
 const (
-	moreGoroutines = 50 // one per connection, plus four per peer on a leader
+	moreGoroutines = 40 // one per connection, and a new leader may not have started all of its own yet
 	moreFiles      = 30 // Raft keeps up to three connections each way with each of four others
 	moreMemory     = 128
 )
 
-// leaks compares each node's idle resource usage with its usage after a restart.
+// leaks compares each node's idle resource usage with the usage of a node in the same role after a restart.
+// The role matters, because the leader of five nodes runs about 40 goroutines more than a follower.
 func (r *run) leaks() {
 	r.begin("leaks")
 	r.load.web.client.CloseIdleConnections()
 	r.http.CloseIdleConnections()
-	nodes := r.members()
-	r.awaitIdle(nodes)
+	r.awaitIdle(r.members())
+	nodes := r.membersLeaderFirst()
 	for _, n := range nodes { // the garbage collector would take minutes to return free memory
 		n.Signal(syscall.SIGUSR1)
 	}
 	before := r.awaitIdle(nodes)
-	r.restart(nodes...)
-	r.leader()
+
+	r.restart(r.members()...)
+	restarted := r.membersLeaderFirst()
 	most := 0
 	for i, n := range nodes {
-		was, after := before[i], r.use(n)
+		was, after := before[i], r.use(restarted[i])
 		most = max(most, was.memory-after.memory)
 		if was.goroutines > after.goroutines+moreGoroutines || was.files > after.files+moreFiles || was.memory > after.memory+moreMemory {
-			r.violation("%s held %v when idle, and after a restart %v", n.ID, was, after)
+			r.violation("%s held %v when idle, and after a restart %s held %v", n.ID, was, restarted[i].ID, after)
 		}
 		r.used = append(r.used, [2]resourceUsage{was, after})
 	}
 	r.logf("nodes held up to %d MB more than after a restart", most)
+}
+
+// membersLeaderFirst waits for a leader, and returns the leader followed by the other members.
+func (r *run) membersLeaderFirst() []*node {
+	leader := r.leader()
+	return append([]*node{leader}, except(r.members(), leader)...)
 }

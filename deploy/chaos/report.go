@@ -50,7 +50,7 @@ func (r *run) writePage(path string) error {
 		Points: r.tape.Points(), Marks: r.marks, Seconds: time.Since(r.began).Seconds()}
 
 	faults := chart.Table{Title: "Kinds of fault"}
-	held := chart.Table{Title: "What each process held when idle, and after a restart"}
+	held := chart.Table{Title: "What each process held when idle, beside a restarted process in the same role"}
 	story := chart.Table{Title: "What happened when"}
 	for _, kind := range slices.Sorted(maps.Keys(r.faults)) {
 		k, _ := kindOf(kind)
