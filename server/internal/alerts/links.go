@@ -45,14 +45,14 @@ func findCutLinks(members []consensus.Member) (found []Problem) {
 }
 
 // worstLinked returns the voter with the most cut links, and the voters at their other ends. It returns "" if no link
-// is cut. A voter that this node does not reach comes first, because that voter is unfit anyway.
+// is cut. A voter that is not ready, or that this node does not reach, comes first, because it is unfit anyway.
 func worstLinked(voters []consensus.Member) (worstID string, worstUnlinked []string) {
 	for _, voter := range voters {
 		unlinked := unlinkedFrom(voter, voters)
 		if len(unlinked) == 0 {
 			continue
 		}
-		if !*voter.Alive {
+		if !*voter.Alive || voter.Report.NotReady != "" {
 			return voter.ID, unlinked
 		}
 		if len(unlinked) >= len(worstUnlinked) {

@@ -58,3 +58,26 @@ func TestCutLinkToANonVoterIsNoProblem(t *testing.T) {
 		t.Errorf("got %v, want no problem", problems)
 	}
 }
+
+// A follower that is cut off from its leader is not ready, and so is unfit already. A problem that named the other end
+// of the link would lower "can lose" a second time.
+func TestCutLinkNamesTheVoterThatIsNotReady(t *testing.T) {
+	const voters = 5
+	for notReady := range voters {
+		for offset := 1; offset < voters; offset++ {
+			members := make([]consensus.Member, voters)
+			for i := range members {
+				members[i] = consensus.Member{ID: fmt.Sprint("n", i), Voter: true, Alive: new(true)}
+			}
+			follower := &members[notReady]
+			leader := members[(notReady+offset)%voters]
+			follower.Report.NotReady = "It knows no leader."
+			follower.Report.Unreached = leader.ID
+
+			problems := findCutLinks(members)
+			if len(problems) != 1 || problems[0].Node != follower.ID {
+				t.Errorf("%s is not ready and misses %s: got %v, want one problem of %[1]s", follower.ID, leader.ID, problems)
+			}
+		}
+	}
+}
