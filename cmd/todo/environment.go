@@ -7,7 +7,8 @@ import (
 	"todod/cmd/todo/internal/app"
 )
 
-// getenv is os.Getenv, except that it returns a space if app.TokenVariable is set but empty. 'todo mcp' refuses a blank token.
+// getenv is os.Getenv, except that it returns a space if app.TokenVariable is set but empty. 'todo mcp' refuses a blank
+// token.
 func getenv(name string) string {
 	value, set := os.LookupEnv(name)
 	if set && value == "" && name == app.TokenVariable {
