@@ -63,6 +63,11 @@ func flipBit(key string) func(b *bolt.Bucket) error {
 	}
 }
 
+// deleteRow returns a function that damages a file by deleting a row.
+func deleteRow(key string) func(b *bolt.Bucket) error {
+	return func(b *bolt.Bucket) error { return b.Delete([]byte(key)) }
+}
+
 // appendChecksum appends the right checksum to a changed log entry.
 func appendChecksum(body []byte) []byte {
 	return binary.BigEndian.AppendUint32(body, crc32.Checksum(body, castagnoli))

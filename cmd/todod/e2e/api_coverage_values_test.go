@@ -28,7 +28,23 @@ func (d *day) values() {
 	}
 	d.read(path, "prefix", "db/", "cursor", first.Next)
 
+	d.binaryValues(path)
 	d.sendOK("DELETE", path+"?prefix=db/", "")
 	d.send(204, "DELETE", path+"/other?purge=true", "")
 	d.wantTitles(d.list("values"))
+}
+
+// binaryValues puts bytes under the key db/gz, overwrites them in a batch, and reads both values.
+func (d *day) binaryValues(path string) {
+	const key, gzipHead = "/db/gz", "\x1f\x8b\x08"
+	put := d.send(201, "PUT", path+key, gzipHead, "Content-Type", "application/octet-stream")
+	d.sendOK("POST", "/v1/batch", `{"commands":[{"op":"put","list":"`+d.list("values")+`","key":"db/gz","base64":"AP8="}]}`)
+
+	if got := d.read(path + key); got != "\x00\xff" {
+		d.t.Errorf("db/gz has the value %q, want the bytes 00 ff", got)
+	}
+	if got := d.read(path+key, "rev", put.header.Get("Todod-Rev")); got != gzipHead {
+		d.t.Errorf("db/gz had the value %q, want %q", got, gzipHead)
+	}
+	d.read(path, "prefix", "db/gz")
 }

@@ -19,11 +19,12 @@ func TestMain(*testing.M) {
 	}
 }
 
-// setSmallLimits sets the same limits as newRandomLog.
+// setSmallLimits sets the same limits as newRandomLog, as far as the release has them.
 func setSmallLimits(r *Replica) {
 	r.limits.trash = 12
 	r.limits.tracesPerEntry = 8
 	r.limits.historyBytes = 20_000
 	r.limits.keys = 25
 	r.limits.minChanges = 20
+	r.limits.changeBytes = 100_000
 }
