@@ -114,8 +114,7 @@ func (t *table) assign(programColumns []*column) error {
 	}
 
 	if t.slot("title") == nil && len(t.slots) > 0 {
-		return needing("map", noTable(t.header.line,
-			"no column clearly holds the titles: name one of %s with map=COLUMN=title (todo import --map)", t.headings()))
+		return t.noTitlesFault()
 	}
 
 	t.lacks = todo.AllFields // the import leaves the fields without a column unchanged
@@ -134,6 +133,15 @@ func (t *table) assign(programColumns []*column) error {
 		t.lacks = 0
 	}
 	return nil
+}
+
+// noTitlesFault returns the refusal of a table in which no column holds the titles.
+func (t *table) noTitlesFault() error {
+	advice := fmt.Sprintf("name one of %s with map=COLUMN=title (todo import --map)", t.headings())
+	if t.mayLackHeadings { // a mapping would lose the first to-do
+		advice = "add a row of headings if this line is a to-do, or else " + advice
+	}
+	return needing("map", noTable(t.header.line, "no column clearly holds the titles: %s", advice))
 }
 
 // noTable returns the fault for a file or sheet that is not a table of to-dos.
