@@ -3,10 +3,13 @@ package main
 import (
 	"encoding/json"
 	"fmt"
+	"io"
+	"os"
 	"slices"
 	"strings"
 	"testing"
 
+	"todod/cmd/internal/clitest"
 	"todod/httpapi/api"
 )
 
@@ -19,6 +22,39 @@ func (h *household) wantRemark(line string, wantCode int, text string) {
 	if code != wantCode || unwanted || !strings.Contains(stderr, text) {
 		h.t.Errorf("todo %s: exit code %d with %q, want %d with %q", line, code, stderr, wantCode, text)
 	}
+}
+
+// remarksAtTerminal runs a line, and returns its standard error. Only that stream is a terminal.
+func (h *household) remarksAtTerminal(line string) string {
+	args, env := h.command(line)
+	return clitest.Screen(h.t, func(terminal *os.File) {
+		run(h.t.Context(), args, strings.NewReader(""), io.Discard, terminal, env)
+	})
+}
+
+// cron mails standard error, so a script that overrides a flag of its wrapper must print nothing there.
+func TestOverriddenFlagIsNamedOnlyAtATerminal(t *testing.T) {
+	h := newHousehold(t, "add home Milk", "add work Report")
+	const repeated, unused = "is given more than once", "--list has no effect"
+	for line, remark := range map[string]string{
+		"-o json ls home -o csv":            repeated,
+		"--timeout 1m ls home --timeout 2m": repeated,
+		"ls home -f done -f open":           repeated,
+		"-l home ls -l work":                repeated,
+		"-l home ls work":                   unused,
+		"-l home rm work --filter open -n":  unused,
+		"ls home --list=":                   unused,
+		"export --all --list=":              unused,
+	} {
+		h.wantRemark(line, 0, "")
+		if got := h.remarksAtTerminal(line); !strings.Contains(got, remark) {
+			t.Errorf("at a terminal, todo %s prints %q, want %q", line, got, remark)
+		}
+	}
+
+	// Lost notes are named everywhere.
+	h.wantRemark("add home Tea --notes green --notes black", 0, "--notes "+repeated)
+	h.wantRemark("edit home 1 --add-note oat --add-note soy", 0, "--add-note "+repeated)
 }
 
 // A typed --list limits a token or a feed, also by the short name of a shared list. A default list does not.
@@ -71,7 +107,6 @@ func TestUnusedFlagsAreRefusedOrNamed(t *testing.T) {
 		{"rm home -n -f done --filter=done", 0, ""},
 		{"rm home -n --filter= -f done", 0, ""},
 		{"TODO_FILTER=open rm home -n -f done", 0, ""},
-		{"ls home -f open -f done", 0, "--filter is given more than once"},
 		{"ls home -t money --tag shop", 0, "--tag is given more than once"},
 		{"ls home --sort due --sort title", 0, ""},
 		{"mcp -l home", 0, "--only LIST"},
@@ -106,14 +141,14 @@ func TestFileDatesWinOverSavedOrder(t *testing.T) {
 		monthFirst   = unclear + "B,12/25/2131\n"
 		unclearBoard = "---\nkanban-plugin: basic\n---\n\n## Lane\n\n- [ ] A @{3/4/2131}\n"
 	)
-	for i, c := range []struct{ saved, flags, file, want string }{
-		{"dmy", "", monthFirst, "2131-03-04"},
-		{"ymd", "", monthFirst, "2131-03-04"},
-		{"mdy", "--date-order dmy", monthFirst, "2131-04-03"},
-		{"dmy", "", unclear, "2131-04-03"},
-		{"mdy", "", unclear, "2131-03-04"},
-		{"dmy", "", unclearBoard, "2131-04-03"},
-		{"dmy", "", unclearBoard + "- [ ] B @{12/25/2131}\n", "2131-03-04"},
+	for i, c := range []struct{ saved, flags, file, want, remark string }{
+		{"dmy", "", monthFirst, "2131-03-04", "in line 3: todo import --date-order dmy"},
+		{"ymd", "", monthFirst, "2131-03-04", ""},
+		{"mdy", "--date-order dmy", monthFirst, "2131-04-03", ""},
+		{"dmy", "", unclear, "2131-04-03", ""},
+		{"mdy", "", unclear, "2131-03-04", ""},
+		{"dmy", "", unclearBoard, "2131-04-03", ""},
+		{"dmy", "", unclearBoard + "- [ ] B @{12/25/2131}\n", "2131-03-04", "in line 8: todo import --date-order dmy"},
 	} {
 		h.script("config date-order " + c.saved)
 		var out strings.Builder
@@ -121,6 +156,10 @@ func TestFileDatesWinOverSavedOrder(t *testing.T) {
 		code := run(t.Context(), args, strings.NewReader(c.file), &out, &out, env)
 		if got := h.script(fmt.Sprintf("ls l%d -o csv", i)); code != 0 || !strings.Contains(got, c.want) {
 			t.Errorf("%+v: exit code %d, %s\n%s", c, code, &out, got)
+		}
+		hasRemark := strings.Contains(out.String(), "--date-order")
+		if hasRemark != (c.remark != "") || !strings.Contains(out.String(), c.remark) {
+			t.Errorf("%+v: the report is %q", c, &out)
 		}
 	}
 }

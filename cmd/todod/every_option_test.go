@@ -125,11 +125,13 @@ func (b *optionBench) folderChange(line string) (change, stderr string) {
 }
 
 func (b *optionBench) run(line string) (stdout, stderr string, code int) {
-	var out, errs strings.Builder
+	var out strings.Builder
 	variable := func(name string) string { return b.vars[name] }
 	args := strings.Fields(os.Expand(line, variable))
-	code = run(b.t.Context(), args, strings.NewReader("a client secret"), &out, &errs, variable)
-	return out.String(), errs.String(), code
+	stderr = clitest.Screen(b.t, func(terminal *os.File) { // some remarks appear only there
+		code = run(b.t.Context(), args, strings.NewReader("a client secret"), &out, terminal, variable)
+	})
+	return out.String(), stderr, code
 }
 
 func (b *optionBench) must(err error) {

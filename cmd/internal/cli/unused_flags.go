@@ -42,17 +42,28 @@ func RepeatedFlags(cmd *cobra.Command) (names []string) {
 	return names
 }
 
+// contentFlags seem to add up when they are repeated, so a replaced value is a lost tag or note.
+var contentFlags = []string{"tag", "notes", "add-note"}
+
 // RemarkRepeated prints a remark for each of the RepeatedFlags. It prints no value, which could be a secret.
+// Only the contentFlags get one without a terminal: a script may override its wrapper, and cron would mail the remark.
 func RemarkRepeated(cmd *cobra.Command) {
 	for _, name := range RepeatedFlags(cmd) {
-		remark(cmd, "--"+name+" is given more than once, and only its last value counts")
+		if Terminal(cmd.ErrOrStderr()) || slices.Contains(contentFlags, name) {
+			remark(cmd, "--"+name+" is given more than once, and only its last value counts")
+		}
 	}
 }
 
 // RemarkUnused prints a remark for each of these flags that is on the command line. reason follows "because".
+// An empty --list names no list, and gets its remark only at a terminal.
 func RemarkUnused(cmd *cobra.Command, reason string, names ...string) {
 	for _, name := range names {
-		if Typed(cmd, name) {
+		if !Typed(cmd, name) {
+			continue
+		}
+		isEmptyList := name == "list" && cmd.Flag(name).Value.String() == ""
+		if !isEmptyList || Terminal(cmd.ErrOrStderr()) {
 			remark(cmd, "--"+name+" has no effect, because "+reason)
 		}
 	}
