@@ -73,3 +73,17 @@ func TestShortNameOfASharedListOfValues(t *testing.T) {
 	eve.wantProcess("todo lock app k -- echo RAN", 0, `^todo: using your own list eve/app; write ann/app .*\nRAN\n$`)
 	eve.wantProcess("todo lock eve/app k -- echo RAN", 0, `^RAN\n$`)
 }
+
+// Eve cannot lock in a list that she may only read, so that list does not disturb her job.
+func TestLockBesideAReadOnlyShare(t *testing.T) {
+	ann := newHousehold(t)
+	eve := ann.invite("ann", "eve")
+	ann.script("put app mode fast", "share app eve --read-only")
+
+	eve.wantProcess("todo get app mode", 3, "write ann/app")
+	eve.wantProcess("todo lock app k -- echo RAN", 0, `^todo: created your own list app, which hides .*ann/app.*\nRAN\n$`)
+	eve.wantProcess("todo lock app k -- echo RAN", 0, `^RAN\n$`)
+
+	ann.script("share app eve")
+	eve.wantProcess("todo lock app k -- echo RAN", 0, `^todo: using your own list eve/app`)
+}
