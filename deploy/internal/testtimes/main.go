@@ -1,16 +1,18 @@
 // Command testtimes runs a go test command, and appends the duration of each test to a file. It prints what go test prints
-// without -v, and the number of finished tests every 30 s. Its last line counts the passed, failed and skipped tests.
+// without -v, and its progress every 30 s. Its last line counts the passed, failed and skipped tests.
 // It exits with 1 if the command fails.
 //
-//	go run ./deploy/internal/testtimes FILE LABEL [WRAPPER] go test ./...
+//	go run ./deploy/internal/testtimes [-compile 'PACKAGE...'] FILE LABEL [WRAPPER] go test ./...
 //
 // Each line of the file has the seconds, the label, the package and the name of a test.
+// The packages of -compile are compiled before the command starts.
 package main
 
 import (
 	"bufio"
 	"encoding/json"
 	"errors"
+	"flag"
 	"fmt"
 	"io"
 	"os"
@@ -24,13 +26,15 @@ import (
 const progressInterval = 30 * time.Second
 
 func main() {
-	if err := run(os.Args[1:]); err != nil {
+	first := flag.String("compile", "", "compile these `PACKAGES` first")
+	flag.Parse()
+	if err := run(strings.Fields(*first), flag.Args()); err != nil {
 		fmt.Fprintln(os.Stderr, "testtimes:", err)
 		os.Exit(1)
 	}
 }
 
-func run(args []string) error {
+func run(compileFirst, args []string) error {
 	goAt := slices.Index(args, "go")
 	if goAt < 2 || goAt == len(args)-1 {
 		return errors.New("give a file, a label and a go test command")
@@ -40,6 +44,11 @@ func run(args []string) error {
 		return err
 	}
 	defer times.Close()
+
+	var tests progress
+	done := make(chan struct{})
+	go tests.print(os.Stdout, done)
+	compile(compileFirst)
 
 	args = slices.Insert(args, goAt+2, "-json") // after "go test"
 	cmd := exec.Command(args[2], args[3:]...)
@@ -52,17 +61,26 @@ func run(args []string) error {
 		return err
 	}
 
-	var finished atomic.Int64
-	done := make(chan struct{})
-	go printProgress(os.Stdout, &finished, done)
-	total := report(events, os.Stdout, times, args[1], &finished)
+	total := report(events, os.Stdout, times, args[1], &tests)
 	close(done)
 	fmt.Printf("\n%d passed, %d failed, %d skipped\n", total.passed, total.failed, total.skipped)
 	return cmd.Wait()
 }
 
-// printProgress prints the number of finished tests at intervals, until done is closed.
-func printProgress(out io.Writer, finished *atomic.Int64, done <-chan struct{}) {
+// compile puts packages into Go's build cache. It ignores a failure, because go test reports and counts that.
+func compile(packages []string) {
+	if len(packages) > 0 {
+		_ = exec.Command("go", append([]string{"list", "-export"}, packages...)...).Run()
+	}
+}
+
+// progress counts top-level tests.
+type progress struct {
+	started, finished atomic.Int64
+}
+
+// print prints a line at intervals, until done is closed. It says so if no test runs, because the compiler does then.
+func (p *progress) print(out io.Writer, done <-chan struct{}) {
 	began := time.Now()
 	ticks := time.Tick(progressInterval)
 	for {
@@ -70,7 +88,12 @@ func printProgress(out io.Writer, finished *atomic.Int64, done <-chan struct{}) 
 		case <-done:
 			return
 		case <-ticks:
-			fmt.Fprintf(out, "...\ttests finished after %v: %d\n", time.Since(began).Round(time.Second), finished.Load())
+			finished := p.finished.Load()
+			line := fmt.Sprintf("...\ttests finished after %v: %d", time.Since(began).Round(time.Second), finished)
+			if p.started.Load() == finished {
+				line += " (Go is compiling)"
+			}
+			fmt.Fprintln(out, line)
 		}
 	}
 }
@@ -133,7 +156,7 @@ func (t *runningTest) countSubtest(e event) {
 
 // report reads the events of go test. It prints the output of packages and of failed tests, records the durations,
 // and returns the count of results. A duration includes the sum of the parallel subtests, but not their wait for a turn.
-func report(events io.Reader, out, times io.Writer, label string, finished *atomic.Int64) tally {
+func report(events io.Reader, out, times io.Writer, label string, tests *progress) tally {
 	var total tally
 	running := map[[2]string]*runningTest{}
 	for lines := bufio.NewReader(events); ; {
@@ -152,6 +175,7 @@ func report(events io.Reader, out, times io.Writer, label string, finished *atom
 		key := [2]string{e.Package, name}
 		if name != "" && running[key] == nil {
 			running[key] = &runningTest{}
+			tests.started.Add(1)
 		}
 		switch test := running[key]; {
 		case name == "" && e.Action == "fail": // a panic or a timeout leaves tests unfinished
@@ -172,7 +196,7 @@ func report(events io.Reader, out, times io.Writer, label string, finished *atom
 				fmt.Fprint(out, test.output.String())
 			}
 			fmt.Fprintf(times, "%6.1f s  %-9s  %s  %s\n", test.seconds+e.Elapsed, label, e.Package, name)
-			finished.Add(1)
+			tests.finished.Add(1)
 			delete(running, key)
 		}
 	}

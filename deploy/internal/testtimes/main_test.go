@@ -2,7 +2,6 @@ package main
 
 import (
 	"strings"
-	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -25,10 +24,10 @@ func TestReport(t *testing.T) {
 {"ImportPath":"q","Action":"build-output","Output":"q.go:1: undefined: x\n"}
 `
 	var out, times strings.Builder
-	var finished atomic.Int64
-	report(strings.NewReader(events), &out, &times, "race", &finished)
-	if finished.Load() != 2 {
-		t.Errorf("%d tests finished, want TestA and TestB", finished.Load())
+	var tests progress
+	report(strings.NewReader(events), &out, &times, "race", &tests)
+	if tests.started.Load() != 3 || tests.finished.Load() != 2 {
+		t.Errorf("%d of %d tests finished, want TestA and TestB of three", tests.finished.Load(), tests.started.Load())
 	}
 	if want := "got 1, want 2\nFAIL\tp\t9s\npanic: test timed out\nq.go:1: undefined: x\n"; out.String() != want {
 		t.Errorf("got the output %q, want %q", out.String(), want)
@@ -41,13 +40,17 @@ func TestReport(t *testing.T) {
 func TestProgress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out strings.Builder
-		var finished atomic.Int64
+		var tests progress
 		done := make(chan struct{})
-		time.AfterFunc(45*time.Second, func() { finished.Add(7) })
+		time.AfterFunc(45*time.Second, func() {
+			tests.started.Add(8)
+			tests.finished.Add(7)
+		})
 		time.AfterFunc(75*time.Second, func() { close(done) })
 
-		printProgress(&out, &finished, done)
-		if want := "...\ttests finished after 30s: 0\n...\ttests finished after 1m0s: 7\n"; out.String() != want {
+		tests.print(&out, done)
+		want := "...\ttests finished after 30s: 0 (Go is compiling)\n...\ttests finished after 1m0s: 7\n"
+		if out.String() != want {
 			t.Errorf("got %q, want %q", out.String(), want)
 		}
 	})
@@ -69,7 +72,7 @@ func TestTally(t *testing.T) {
    1 without root
 `
 	var out, times strings.Builder
-	got := report(strings.NewReader(events), &out, &times, "test", new(atomic.Int64))
+	got := report(strings.NewReader(events), &out, &times, "test", new(progress))
 	if got.passed != 2 || got.failed != 3 || got.skipped != 1 {
 		t.Errorf("got %+v, want 2 passed, 3 failed and 1 skipped", got)
 	}
