@@ -132,7 +132,7 @@ func (h *household) typed(line string, answer func() string) (screen string, cod
 		need.Skip(h.t, need.Other("a pseudo-terminal", "mount /dev/pts"), err)
 	}
 	defer ours.Close()
-	must(h.t, pty.Setsize(ours, &pty.Winsize{Cols: 100, Rows: 50}))
+	must(h.t, pty.Setsize(ours, &pty.Winsize{Cols: 1000, Rows: 50})) // no message is wrapped
 
 	var stdout io.Writer = theirs
 	line, piped := strings.CutSuffix(line, " | cat")

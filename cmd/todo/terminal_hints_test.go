@@ -52,7 +52,8 @@ func TestHintsAtTerminal(t *testing.T) {
 	} {
 		env := map[string]string{"TODO_LIST": try.defaultList}
 		screen, code := runInTerminal(t, shopNode(), 80, 24, "n\n", env, strings.Fields(try.line)...)
-		if code != try.code || strings.Contains(screen, try.words) != try.shown {
+		unwrapped := strings.Join(strings.Fields(screen), " ")
+		if code != try.code || strings.Contains(unwrapped, try.words) != try.shown {
 			t.Errorf("%+v: code %d, on the screen %q", try, code, screen)
 		}
 	}

@@ -61,8 +61,10 @@ func secretCommand() *cobra.Command {
 		Long: `secret prints a new secret. Keep it in a file, and start each node of a cluster with --secret-file FILE: then nodes
 create the cluster and join it without a token. Only nodes that join need the secret. It never expires, but
 'todod remove ID --stolen' revokes it.`,
-		Example: "  todod secret > secret.txt\n  todod serve --secret-file secret.txt --join n1:5454,n2:5454,n3:5454 --bootstrap-expect 3",
-		Args:    cobra.NoArgs, ValidArgsFunction: cobra.NoFileCompletions,
+		Example: `  todod secret > secret.txt
+  todod serve --secret-file secret.txt --bootstrap-expect 3 \
+      --join n1:5454,n2:5454,n3:5454`,
+		Args: cobra.NoArgs, ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			_, err := fmt.Fprintln(cmd.OutOrStdout(), jointoken.NewSecret())
 			return err

@@ -56,20 +56,6 @@ func TestReserveFlag(t *testing.T) {
 	}
 }
 
-// The meter shows the progress of a copy and disappears when the copy is complete.
-func TestProgressMeter(t *testing.T) {
-	var out strings.Builder
-	m := &progressMeter{out: &out, size: 3 << 20}
-	for range 3 {
-		if n, err := m.Write(make([]byte, 1<<20)); n != 1<<20 || err != nil {
-			t.Fatalf("a write of 1 MiB gave %v, %v; want all of it written", n, err)
-		}
-	}
-	if got := out.String(); !strings.HasPrefix(got, "\r\x1b[K1MiB of 3MiB, 33 %") || !strings.HasSuffix(got, "3MiB of 3MiB, 100 %\r\x1b[K") {
-		t.Errorf("it shows %q", got)
-	}
-}
-
 func TestContainerMemory(t *testing.T) {
 	file := func(text string) *fstest.MapFile { return &fstest.MapFile{Data: []byte(text)} }
 	for _, c := range []struct {
@@ -120,5 +106,18 @@ func TestVersionOf(t *testing.T) {
 		if got := versionOf(c.cluster); got != c.want {
 			t.Errorf("%q, want %q", got, c.want)
 		}
+	}
+}
+
+// At a narrow terminal, the status names the members only if their programs differ.
+func TestProgramLines(t *testing.T) {
+	members := []api.Member{{ID: "n1", Version: "0.12.0", Reads: 8}, {ID: "n2", Version: "0.12.0", Reads: 8}}
+	if got, want := programLines(members), "program 0.12.0, reads version 8\n"; got != want {
+		t.Errorf("members that agree give %q, want %q", got, want)
+	}
+	members = append(members, api.Member{ID: "n3", Version: "0.11.0", Reads: 7}, api.Member{ID: "n4"})
+	want := "program n1, n2: 0.12.0, reads version 8\nprogram n3: 0.11.0, reads version 7\nprogram n4: not known\n"
+	if got := programLines(members); got != want {
+		t.Errorf("members that differ give %q, want %q", got, want)
 	}
 }

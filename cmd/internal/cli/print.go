@@ -33,6 +33,9 @@ func PrintJSON(w io.Writer, v any) error {
 
 // Terminal reports whether f, a reader or a writer, is a terminal.
 func Terminal(f any) bool {
+	if w, ok := f.(io.Writer); ok {
+		f = Raw(w)
+	}
 	file, ok := f.(*os.File)
 	return ok && term.IsTerminal(int(file.Fd()))
 }
@@ -42,8 +45,14 @@ func Size(w io.Writer) (width, height int, ok bool) {
 	if !Terminal(w) {
 		return 0, 0, false
 	}
-	width, height, err := term.GetSize(int(w.(*os.File).Fd()))
+	width, height, err := term.GetSize(int(Raw(w).(*os.File).Fd()))
 	return width, height, err == nil && width > 0
+}
+
+// Columns returns the width of a terminal, or 0 for a file or a pipe, whose lines stay whole.
+func Columns(w io.Writer) int {
+	width, _, _ := Size(w)
+	return max(0, width)
 }
 
 // Paint returns a function that colours text for w with an SGR code such as "1;31". The function returns the text unchanged if w

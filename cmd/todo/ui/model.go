@@ -21,14 +21,15 @@ import (
 // Config sets up the interface.
 type Config struct {
 	// Dial returns a client that calls moved when a node could not answer, before the next one is tried.
-	Dial    func(moved func(node string, err error)) (*api.Client, error)
-	List    string // shown first, instead of Today
-	Default string // the list for to-dos added in Today and Upcoming
-	Typed   func() quick.Options
-	TZ      string                      // IANA name of the user's time zone
-	Editor  func(file string) *exec.Cmd // edits notes
-	Journal journal.Journal             // records changes for undo
-	Color   bool
+	Dial      func(moved func(node string, err error)) (*api.Client, error)
+	List      string // shown first, instead of Today
+	Default   string // the list for to-dos added in Today and Upcoming
+	Typed     func() quick.Options
+	TZ        string                      // IANA name of the user's time zone
+	Editor    func(file string) *exec.Cmd // edits notes
+	RunEditor func(*exec.Cmd) error       // runs it, and leaves Ctrl-C to it
+	Journal   journal.Journal             // records changes for undo
+	Color     bool
 }
 
 // pane identifies the half of the screen that has the keyboard focus.

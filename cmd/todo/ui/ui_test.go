@@ -50,7 +50,8 @@ func TestMain(m *testing.M) {
 func config() Config {
 	now := func() time.Time { return time.Date(2018, 12, 18, 12, 0, 0, 0, time.UTC) }
 	return Config{TZ: "UTC", Typed: func() quick.Options { return quick.Options{At: now()} }, Journal: journal.Journal{Now: now},
-		Editor: func(file string) *exec.Cmd { return exec.Command("sh", "-c", `echo Ring twice > "$0"`, file) }}
+		Editor:    func(file string) *exec.Cmd { return exec.Command("sh", "-c", `echo Ring twice > "$0"`, file) },
+		RunEditor: (*exec.Cmd).Run}
 }
 
 // fakeNode is a fake node that holds one list and notifies watchers of changes.

@@ -16,6 +16,7 @@ import (
 
 	"github.com/creack/pty"
 
+	"todod/cmd/internal/cli"
 	"todod/cmd/localnode"
 	"todod/deploy/need"
 	"todod/httpapi/api"
@@ -28,7 +29,11 @@ type tryout struct {
 	process *localnode.Process
 	screen  *os.File // the test's end of the terminal or pipe
 	lines   *bufio.Scanner
+	columns int // of the terminal, or 0 for a pipe
 }
+
+// tryoutColumns is the width of a tryout's terminal.
+const tryoutColumns = 80
 
 // startTryout runs todod at a terminal, or with its output in a pipe. Its input stays open.
 func startTryout(t *testing.T, args string, terminal bool) *tryout {
@@ -44,6 +49,8 @@ func startTryout(t *testing.T, args string, terminal bool) *tryout {
 	defer out.Close()
 	cmd.Stdout, cmd.Stderr = out, out
 	if terminal {
+		must(t, pty.Setsize(screen, &pty.Winsize{Cols: tryoutColumns, Rows: 50}))
+		r.columns = tryoutColumns
 		cmd.Stdin = out
 		cmd.SysProcAttr = &syscall.SysProcAttr{Setctty: true}
 	} else {
@@ -73,14 +80,19 @@ func linesAndPrompts(data []byte, atEOF bool) (advance int, token []byte, err er
 	return bufio.ScanLines(data, atEOF)
 }
 
-// await reads up to a line that matches, and returns the submatches.
+// await reads up to a line that matches, and returns the submatches. Each line must fit the terminal.
 func (r *tryout) await(pattern string) []string {
 	r.t.Helper()
 	defer time.AfterFunc(waitTimeout, r.process.Kill).Stop()
 	want := regexp.MustCompile(pattern)
 	for r.lines.Scan() {
-		r.t.Log(r.lines.Text())
-		if found := want.FindStringSubmatch(r.lines.Text()); found != nil {
+		line := r.lines.Text()
+		r.t.Log(line)
+		shown := line[strings.LastIndex(line, "\r")+1:] // a carriage return erases a line of progress
+		if width := cli.Width(shown); r.columns > 0 && width > r.columns {
+			r.t.Errorf("the line above has %d columns", width)
+		}
+		if found := want.FindStringSubmatch(line); found != nil {
 			return found[1:]
 		}
 	}
