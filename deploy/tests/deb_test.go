@@ -1,6 +1,7 @@
 package deploy_test
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -43,6 +44,7 @@ func TestDebianPackage_Slow(t *testing.T) {
 	dpkg("-i", file)
 	wantInstalled(t, filepath.Join(root, "usr"), "1.2-rc1")
 	mustRun(t, root+"/usr/share/doc/todod", "ls", "README.md", "httpapi/README.md", "docs/install.md", "monitoring/alerts.yml", "todod.env")
+	wantInstalledSize(t, filepath.Join(out, file), filepath.Join(root, "usr"))
 	// A new installation is enabled and keeps backups. An upgrade turns neither on.
 	units := filepath.Join(root, "etc/systemd/system")
 	mustRun(t, units, "rm", "multi-user.target.wants/todod.service", "todod.service.d/10-daily-backups.conf")
@@ -57,6 +59,19 @@ func TestDebianPackage_Slow(t *testing.T) {
 	dpkg("--purge", "todod")
 	if _, err := os.Stat(filepath.Join(root, "usr/bin/todod")); !os.IsNotExist(err) {
 		t.Errorf("after the removal: %v", err)
+	}
+}
+
+// wantInstalledSize checks that the package states the size of its installed files in KiB, within a tenth.
+func wantInstalledSize(t *testing.T, file, installed string) {
+	t.Helper()
+	var stated, used int
+	field := mustRun(t, ".", "dpkg-deb", "--field", file, "Installed-Size")
+	if _, err := fmt.Sscan(field+" "+mustRun(t, installed, "du", "-sk", "--apparent-size"), &stated, &used); err != nil {
+		t.Fatalf("Installed-Size is %q: %v", field, err)
+	}
+	if stated < used*9/10 || stated > used*11/10 {
+		t.Errorf("the package states %d KiB, and installs %d KiB", stated, used)
 	}
 }
 
