@@ -155,8 +155,9 @@ func TestResticFindsDamageAndRepairsIt_Slow(t *testing.T) {
 func TestResticSaysWhyTheStorageFails(t *testing.T) {
 	s := newStorage(t)
 	for says, output := range map[string]string{
-		"^the storage does not answer.*connection refused": `Fatal: unable to open config file: Head "http://nas/config": dial tcp 10.0.0.9:80: connect: connection refused\nIs there a repository at the following location?`,
-		"ssh: Host key verification failed.$":              `subprocess ssh: Host key verification failed.\r\nFatal: unable to open repository at sftp:nas:r: unable to start the sftp session, error: EOF`,
+		"^the storage does not answer.*connection refused":                                `Fatal: unable to open config file: Head "http://nas/config": dial tcp 10.0.0.9:80: connect: connection refused\nIs there a repository at the following location?`,
+		"ssh: Host key verification failed.$":                                             `subprocess ssh: Host key verification failed.\r\nFatal: unable to open repository at sftp:nas:r: unable to start the sftp session, error: EOF`,
+		"^the service may not open the repository: run sudo chown -R .*permission denied": `Fatal: unable to open config file: stat /mnt/r/config: permission denied\nIs there a repository at the following location?`,
 	} {
 		s.run(copyLine, 1, says, "BREAK=backup", "INSTEAD=printf '"+output+"'; exit 1")
 	}
