@@ -7,7 +7,7 @@ import { dbGet, dbPut } from "../base/storage.ts";
 import type { Entry, List } from "../base/types.ts";
 import { effect, scope, signal } from "../base/view.ts";
 import { get } from "./client.ts";
-import { epoch, isDeleted, keyOf, storedEntries, storedEntry, storedLists } from "./store.ts";
+import { historyId, isDeleted, keyOf, storedEntries, storedEntry, storedLists } from "./store.ts";
 import { connected } from "./stream.ts";
 import { type Earlier, hasDetails } from "./suggestions.ts";
 
@@ -16,7 +16,7 @@ const maxAge = 86_400_000; // ms; until then, only the stream updates a list to 
 const saveDelay = 1000; // ms
 
 interface Memory {
-  epoch: string;
+  epoch: string; // the historyId of the store
   rev: number; // of the list, when it was read
   at: number; // when it was read, in Unix ms
   done: Earlier[]; // the one done last comes first
@@ -29,7 +29,7 @@ const idOf = (list: List): string => list.id ?? list.name;
 
 function memoryOf(list: List): Memory {
   const memory = memories().get(idOf(list));
-  return memory?.epoch === epoch() ? memory : { epoch: epoch(), rev: 0, at: 0, done: [] };
+  return memory?.epoch === historyId() ? memory : { epoch: historyId(), rev: 0, at: 0, done: [] };
 }
 
 /** doneBefore returns the remembered to-dos of a list that the store knows nothing about. */
@@ -100,7 +100,7 @@ async function read(list: List): Promise<void> {
   const path = `/v1/lists/${encodeURIComponent(list.name)}/entries`;
   const latest = async (filter: string, fields: string): Promise<Entry[]> =>
     (await get<{ entries: Entry[] }>(path, { filter, fields, sort: "-completed", limit: String(maxTitles) })).entries;
-  const readIn = epoch();
+  const readIn = historyId();
   const [all, parents] = await Promise.all([latest("done", fields), latest("done & has:sub", "id")]);
   const ids = new Set(parents.map((e) => e.id));
   const done = all.map((e) => brief(e, ids.has(e.id)));

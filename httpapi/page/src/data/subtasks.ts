@@ -2,7 +2,7 @@
 
 import type { Entry } from "../base/types.ts";
 import { getUpTo } from "./pages.ts";
-import { epoch, putEntry } from "./store.ts";
+import { historyId, putEntry } from "./store.ts";
 
 const maxDone = 2000; // subtasks of a list
 
@@ -10,7 +10,7 @@ const asked = new Set<string>();
 
 /** needDoneSubtasks reads the done subtasks of a list once, when a node answers. The stream brings later changes. */
 export function needDoneSubtasks(list: string): void {
-  const key = `${epoch()} ${list}`;
+  const key = `${historyId()} ${list}`;
   if (asked.has(key)) return;
   asked.add(key);
   const path = `/v1/lists/${encodeURIComponent(list)}/entries`;

@@ -20,6 +20,7 @@ import {
   initStore,
   lastEventId,
   loadSnapshot,
+  noticeRollback,
   readAll,
   readDone,
   readLists,
@@ -81,7 +82,9 @@ function newLists(saved: Snapshot): Rest {
 
 /** fromDocument adds the saved to-dos to the rows of a node's document, if the stream can bring them up to date. */
 async function fromDocument(isWanted: () => boolean): Promise<Rest> {
-  const reading = readSnapshot().then((saved) => (saved && canResumeFrom(saved) ? saved : undefined));
+  const position = lastEventId;
+  const copy = readSnapshot();
+  const reading = copy.then((saved) => (saved && canResumeFrom(saved) ? saved : undefined));
   // The saved to-dos wait for the stream's first changes, so that none shows which is done by now. A slow stream does not hold them up.
   const resumed = reading.then(async (saved) => {
     if (saved) await Promise.race([until(connected), sleep(maxWait)]);
@@ -91,7 +94,8 @@ async function fromDocument(isWanted: () => boolean): Promise<Rest> {
   const saved = await reading;
   if (saved) setLastEventId(saved.last);
   const rest = saved ? newLists(saved) : readAll;
-  await resumeQueue();
+  const unused = saved ? undefined : await copy; // the stream does not start from it, and so cannot reveal a rollback
+  await resumeQueue(unused && insist(() => noticeRollback(position, unused.last)));
   return () => resumed.then(() => rest());
 }
 

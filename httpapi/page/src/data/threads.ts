@@ -5,7 +5,7 @@ import type { Attachment, Comment } from "../base/types.ts";
 import { type Signal, signal, untrack } from "../base/view.ts";
 import { get, newKey, request } from "./client.ts";
 import { download } from "./file_requests.ts";
-import { epoch, lists, storedEntry, storedLists } from "./store.ts";
+import { historyId, lists, storedEntry, storedLists } from "./store.ts";
 
 const maxKept = 50e6; // bytes of threads and pictures
 const rowBytes = 4096; // counted for each of them, which also limits their number
@@ -19,10 +19,10 @@ export interface Address {
 
 export const pathOf = ({ list, id }: Address): string => `/v1/lists/${encodeURIComponent(list)}/entries/${id}`;
 
-/** threadKey names the thread of a to-do. It outlasts a new name of the list, but not a restore. */
+/** threadKey names the thread of a to-do. It outlasts a new name of the list, but not a restore or a rollback. */
 export function threadKey({ list, id }: Address): string {
   const known = untrack(() => storedLists().get(list) ?? lists().get(list)); // a new name may still wait
-  return `${epoch()}/${known?.id ?? list}/${id}`;
+  return `${historyId()}/${known?.id ?? list}/${id}`;
 }
 
 /** The last comment that this page stored or deleted. An open thread shows that before it is read again. */

@@ -1,0 +1,177 @@
+package browser_test
+
+import (
+	"fmt"
+	"net/http"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/chromedp/cdproto/page"
+
+	"todod/cmd/localnode"
+)
+
+// rollback is a single node with the to-do Old, and an image of it. Then come Lost, Gone and Past, which the page shows.
+type rollback struct {
+	t     *testing.T
+	node  *localnode.Node
+	image string
+	b     *tab
+}
+
+func newRollback(t *testing.T, hasAccounts bool) *rollback {
+	nodes := start(t, 1)
+	r := &rollback{t: t, node: nodes[0], image: t.TempDir()}
+	if hasAccounts {
+		r.b = withAccounts(t, nodes)["eve"]
+	} else {
+		r.b = open(t, r.node, "/")
+	}
+	add(t, r.node, "home", "Old")
+
+	r.must(r.node.Stop(t.Context()))
+	r.must(localnode.CopyFolder(filepath.Join(r.image, r.node.ID), filepath.Join(r.node.Data, r.node.ID)))
+	r.startNode()
+	for _, title := range []string{"Lost", "Gone", "Past"} {
+		add(t, r.node, "home", title)
+	}
+	r.b.visit("/list/home")
+	r.b.waitRows("Old", "Lost", "Gone", "Past")
+	r.b.waitSaved(4)
+	return r
+}
+
+func (r *rollback) must(err error) {
+	r.t.Helper()
+	if err != nil {
+		r.t.Fatal(err)
+	}
+}
+
+func (r *rollback) startNode() {
+	r.t.Helper()
+	r.must(r.node.Start())
+	r.must(r.node.Ready(r.t.Context()))
+}
+
+// stopAndRestoreImage kills the node, and gives it the image for its next start.
+func (r *rollback) stopAndRestoreImage() {
+	r.node.Kill()
+	r.node.Data = r.image
+}
+
+// tickLost ticks the second row, whose id the next new to-do will have.
+func (r *rollback) tickLost() {
+	r.b.eval(`[...document.querySelectorAll("li.row")][1].querySelector(".tick input").click()`)
+	r.b.waitQueue(1)
+}
+
+// wantHeld checks that the page shows the node's to-dos, and asks about the tick instead of sending it.
+func (r *rollback) wantHeld(titles ...string) {
+	r.t.Helper()
+	r.b.waitText(".conflict", "The lists were restored")
+	r.b.waitRows(titles...)
+	if done := stored(r.t, r.node, "home", "done"); strings.Contains(done, "true") {
+		r.t.Errorf("the tick of a lost to-do has completed another: %s", done)
+	}
+}
+
+// After a rollback, the page shows the node's to-dos, and a waiting tick completes no other to-do with the same id.
+func TestRollbackOfTheOnlyMachine(t *testing.T) {
+	t.Parallel()
+	stories := map[string]func(r *rollback){
+		"an open page": func(r *rollback) {
+			r.b.setOffline(true)
+			r.tickLost()
+			r.stopAndRestoreImage()
+			r.startNode()
+			add(r.t, r.node, "home", "New")
+			r.b.setOffline(false)
+			r.wantHeld("Old", "New")
+
+			// A change after the rollback needs no confirmation.
+			r.b.addLine("Next")
+			waitStored(r.t, r.node, "home", "title", "Old|New|Next")
+		},
+		"a page that was closed": func(r *rollback) {
+			r.stopAndRestoreImage()
+			r.tickLost()
+			r.b.settleBeforeLeaving()
+			devTools(r.b, page.Navigate, page.NavigateParams{URL: "about:blank"})
+			r.b.wait(`location.href === "about:blank"`)
+			r.startNode()
+			add(r.t, r.node, "home", "New")
+			r.b.navigate("/list/home")
+			r.wantHeld("Old", "New")
+		},
+		"a tick just before the node returns": func(r *rollback) {
+			r.stopAndRestoreImage()
+			r.b.waitText(".toast.off.on", "No connection")
+			r.tickLost()
+			r.startNode()
+			r.wantHeld("Old")
+		},
+		"a recovery, after which the revs catch up": func(r *rollback) {
+			r.b.setOffline(true)
+			r.tickLost()
+			r.stopAndRestoreImage()
+			r.must(exec.Command(todod, "recover", "--yes", "--data", r.image).Run())
+			r.startNode()
+			for _, title := range []string{"A", "B", "C", "D"} {
+				add(r.t, r.node, "home", title)
+			}
+			r.b.setOffline(false)
+			r.wantHeld("Old", "A", "B", "C", "D")
+		},
+	}
+	for name, story := range stories {
+		for suffix, hasAccounts := range map[string]bool{" without accounts": false, " with accounts": true} {
+			t.Run(name+suffix, func(t *testing.T) {
+				t.Parallel()
+				story(newRollback(t, hasAccounts))
+			})
+		}
+	}
+}
+
+// A node that lags shows a lower rev too. The leader does not confirm it, so the page sends its waiting change.
+func TestLaggingNodeIsNoRollback(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	add(t, node, "home", "Milk")
+	add(t, node, "home", "Bread")
+	m := newMeter(t, node)
+	b := openIn(t, browser, m.URL, "/list/home")
+	b.waitRows("Milk", "Bread")
+	epoch, _, _ := strings.Cut(call(t, node, "GET", "/v1/lists/home/entries/1", nil)["etag"].(string), ".")
+
+	// The proxy refuses the next stream, so that the page reads again. Its stale reads of the position give rev 1.
+	b.setOffline(true)
+	b.addLine("Eggs")
+	var refused, confirmed atomic.Bool
+	m.answer(func(w http.ResponseWriter, r *http.Request) bool {
+		asksPosition := r.URL.Path == "/v1/entries" && r.URL.Query().Get("limit") == "1"
+		switch {
+		case r.URL.Path == "/v1/events" && !refused.Swap(true):
+			w.WriteHeader(http.StatusGone)
+			return true
+		case asksPosition && r.URL.Query().Get("consistency") == "stale":
+			w.Header().Set("ETag", `"`+strings.Trim(epoch, `"`)+`.1"`)
+			return true
+		case asksPosition:
+			confirmed.Store(true)
+		}
+		return false
+	})
+	r := &rollback{t: t, node: node}
+	r.must(node.Stop(t.Context())) // that ends the page's stream
+	r.startNode()
+	b.setOffline(false)
+
+	waitStored(t, node, "home", "title", "Milk|Bread|Eggs")
+	b.waitRows("Milk", "Bread", "Eggs")
+	waitFor(t, "the leader was asked: true", func() string { return fmt.Sprint("the leader was asked: ", confirmed.Load()) })
+}
