@@ -3,7 +3,6 @@ package server
 import (
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -271,7 +270,7 @@ func (r *growthRun) adviceOfMembers() (advice string) {
 // is reset, and joins as its own replacement.
 func (r *growthRun) followAdvice(advice string) {
 	recovers := strings.Contains(advice, "'todod recover' on "+r.intactID)
-	resets := strings.Contains(advice, "'todod reset'")
+	resets := strings.Contains(advice, "'todod reset --join TOKEN'")
 	if recovers != r.needsRecovery() || resets == recovers { // exactly one of the two must be advised
 		r.t.Fatalf("the advice is %q, want a recovery if no leader can exist, and else a reset", advice)
 	}
@@ -289,12 +288,9 @@ func (r *growthRun) followAdvice(advice string) {
 			r.t.Fatal(err)
 		}
 		r.mustStart(r.copiedID, nil)
-	} else { // deleting the folder stands for 'todod reset'
-		if err := os.RemoveAll(r.dataDir(r.copiedID)); err != nil {
-			r.t.Fatal(err)
-		}
-		token := r.replacementToken(r.intactID, r.copiedID)
-		r.mustStart(r.copiedID, func(c *Config) { c.Join = []string{token} })
+	} else {
+		r.resetToJoin(r.copiedID, r.replacementToken(r.intactID, r.copiedID))
+		r.mustStart(r.copiedID, nil)
 	}
 	r.awaitReady(r.copiedID)
 }

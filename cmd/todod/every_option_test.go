@@ -32,7 +32,7 @@ var changingLines = []string{
 }
 
 // folderLines change the folder of a stopped node.
-var folderLines = []string{"reset --yes", "recover --yes", "recover --join $SERVER"}
+var folderLines = []string{"reset --yes", "reset --yes --join $TOKEN", "recover --yes", "recover --join $SERVER"}
 
 // otherCommands only read, or run nodes of their own.
 var otherCommands = strings.Fields(

@@ -26,7 +26,7 @@ func tokenCommand(env func(string) string) *cobra.Command {
 Anybody who has the token can join, and then read and change everything.
 
 To replace a member, first check that 'todod status' shows it as down: the join removes it even if it runs.
-If its own machine is to join again, stop the node there, run 'todod reset', and start the node before you join.`,
+If its own machine is to join again, stop the node there, run 'todod reset --join TOKEN', and start the node.`,
 		Example: `  todod token
   todod token --nodes 2
   todod token --replace n3      # for a new machine in place of n3, which is removed then`,
@@ -47,8 +47,11 @@ If its own machine is to join again, stop the node there, run 'todod reset', and
 			return err
 		}
 		if !conn.JSON() {
-			fmt.Fprintf(cmd.ErrOrStderr(), "run 'todod join TOKEN' on the new machine (valid until %[2]s, nodes: %[1]d)\n",
-				token.Nodes, token.Ends.Local().Format("15:04"))
+			next := "run 'todod join TOKEN' on the new machine"
+			if request.Replace != "" {
+				next += ", or 'todod reset --join TOKEN' on the old one"
+			}
+			fmt.Fprintf(cmd.ErrOrStderr(), "%s (valid until %s, nodes: %d)\n", next, token.Ends.Local().Format("15:04"), token.Nodes)
 		}
 		return operator.PrintResult(cmd, &conn, token, "%s", token.Token)
 	})
@@ -122,7 +125,7 @@ Everybody should choose a new password: run 'todod user reset NAME' for each per
 
 // removedOldCopy warns that no member calls a removed node, so nothing makes its old copy yield after a restart.
 const removedOldCopy = "%s runs on an old copy, which may become a second cluster when it restarts. " +
-	"Stop todod on that machine, and either leave it off or run 'todod reset' there.\n"
+	"Stop todod on that machine, and either leave it off or let it join again as 'todod reset --help' says.\n"
 
 // removeCommand returns 'todod remove', which removes a member and says what the operator must do next.
 func removeCommand(env func(string) string) *cobra.Command {

@@ -9,6 +9,7 @@ import (
 	"syscall"
 
 	"todod/server/internal/badblock"
+	"todod/server/internal/remedy"
 	"todod/server/nodeerr"
 )
 
@@ -41,9 +42,13 @@ type State struct {
 	NonVoter bool `json:"non_voter,omitempty"`
 	// NeedsKey is set from when a cluster of one begins to join until it has a new key. See Folder.RenewKey.
 	NeedsKey bool `json:"needs_key,omitempty"`
-	// KeepTargets is set from 'todod recover --join' until the cluster answers. A token in --join does not replace Targets meanwhile,
-	// because it may be left from the old cluster.
+	// KeepTargets is set from 'todod recover --join' or 'todod reset --join' until the node has joined. The node ignores its
+	// --join meanwhile, which may be left from an earlier cluster or an earlier join.
 	KeepTargets bool `json:"keep_targets,omitempty"`
+	// Refused is set when a cluster has refused Targets. A token in --join then replaces them despite KeepTargets.
+	Refused bool `json:"refused,omitempty"`
+	// WasNonVoter is the member's last known role. It outlasts a removal and a damaged replica, for 'todod reset --join'.
+	WasNonVoter bool `json:"was_non_voter,omitempty"`
 	// NoLeaderAlert is set from when the node has alerted admins that there is no leader, until it has reported the end. It is
 	// when the problem began, in Unix ms.
 	NoLeaderAlert int64 `json:"no_leader_alert,omitempty"`
@@ -79,11 +84,20 @@ const maxPredecessors = 8
 func (s *State) LeaveCluster() {
 	s.Successors = nil
 	s.OlderThan = ""
+	s.WasNonVoter = false
 	if s.Next == "" {
 		s.Predecessors = nil
 	} else if s.Next != s.Group && s.Group != "" {
 		s.Predecessors = append([]Predecessor{{s.Group, s.Peers}}, s.Predecessors[:min(len(s.Predecessors), maxPredecessors-1)]...)
 	}
+}
+
+// SetTargets stores the targets of a repair, with which the node joins at its next start.
+func (s *State) SetTargets(targets []string, nonVoter bool) {
+	s.Targets = targets
+	s.KeepTargets = true
+	s.Refused = false
+	s.NonVoter = nonVoter
 }
 
 // Peer is another member of the cluster.
@@ -105,10 +119,10 @@ func (s *State) valid() bool {
 
 var (
 	errStateDamaged = nodeerr.Exitf(nodeerr.ExitFolderRefused,
-		"the data folder's node.json is damaged: restore it, or run 'todod reset' and join again")
+		"the data folder's node.json is damaged: restore it, or %s", remedy.ResetAdvice)
 	errStateUnreadable = nodeerr.StorageExit(syscall.EIO, "the data folder's node.json cannot be read")
 	errStateMissing    = nodeerr.Exitf(nodeerr.ExitFolderRefused,
-		"node.json is missing from the data folder: restore it, or run 'todod reset' and join again")
+		"node.json is missing from the data folder: restore it, or %s", remedy.ResetAdvice)
 )
 
 // readState reads node.json, which must name the node id.
@@ -141,13 +155,13 @@ func (f *Folder) readState(id string) error {
 	switch {
 	case state.Format != format && !isFormat0:
 		return nodeerr.Exitf(nodeerr.ExitFolderRefused,
-			"the data folder has format %d, but this todod reads format %d: run the todod that wrote it, or 'todod reset'",
+			"the data folder has format %d, but this todod reads format %d: run the todod that wrote it, or see 'todod reset --help'",
 			state.Format, format)
 	case !state.valid():
 		return errStateDamaged
 	case state.ID != id:
 		return nodeerr.Exitf(nodeerr.ExitFolderRefused,
-			"the data folder belongs to node %s, not to %s: if it was renamed, rename it back and give --id %s; otherwise run 'todod reset' and join again",
+			"the data folder belongs to node %s, not to %s: if it was renamed, rename it back and give --id %s; otherwise see 'todod reset --help'",
 			state.ID, id, state.ID)
 	}
 	return nil

@@ -89,7 +89,8 @@ func adviseOldMachine(t *testing.T) {
 		if strings.Contains(said, "remove ") {
 			t.Errorf("the old machine advises removing a node, whose ID a healthy one has: %s", said)
 		}
-		said = wantCommand(t, 0, append(advisedLine(t, said, "reset"), "--yes")...)
+		wantCheckFirst(t, said, "'todod status' on a member")
+		said = wantCommand(t, 0, "reset", "--yes", "--data", n.Data) // the check has found another machine with the ID
 		wantCheckFirst(t, said, "'todod status' on a member. If n3 is alive there")
 		wantCheckFirst(t, said, "start it with another --id and join with a plain token")
 	}
@@ -134,15 +135,14 @@ func adviseTwoVoters(t *testing.T) {
 	help := strings.Join(strings.Fields(wantCommand(t, 0, advisedLine(t, said, "join")...)), " ")
 	wantCommand(t, 0, append(advisedLine(t, help, "leave"), "--server", n2.HTTP)...)
 	n2.wantExit(0)
-	wantCommand(t, 0, append(advisedLine(t, n2.LastLines(10), "reset"), "--yes")...)
-	n2.start()
-	waitReady(t, n2)
 
 	replace := advisedLine(t, help, "token --replace")
 	replace[slices.Index(replace, "ID")] = n2.ID
 	token := repeatCommand(t, append(replace, "--server", n1.HTTP)...)
-	wantCommand(t, 0, append(withToken(advisedLine(t, help, "join"), token), "--server", n2.HTTP)...)
+	wantCommand(t, 0, append(withToken(advisedLine(t, help, "reset"), token), "--yes", "--data", n2.Data)...)
+	n2.start()
 	wantAlive(n1, n1, n2)
+	n1.awaitRole(n2, "non-voter")
 }
 
 // A join names the new node as the target. The cluster has one node, then two, and then also accounts.
@@ -196,11 +196,10 @@ func adviseAllReplaced(t *testing.T) {
 	wantCheckFirst(t, help, "check that 'todod status' shows it as down")
 
 	away.terminate()
-	said := wantCommand(t, 0, append(advisedLine(t, help, "reset"), "--yes", "--data", away.Data)...)
+	token := repeatCommand(t, "token", "--replace", away.ID, "--server", n1.HTTP)
+	wantCommand(t, 0, append(withToken(advisedLine(t, help, "reset"), token), "--yes", "--data", away.Data)...)
 	away.start()
 	waitReady(t, away)
-	token := repeatCommand(t, append(advisedLine(t, said, "token"), "--server", n1.HTTP)...)
-	wantCommand(t, 0, "join", token, "--server", away.HTTP)
 	away.wantTitles("home", []string{"Milk"})
 	wantAlive(n1, append(g.nodes, away)...)
 }

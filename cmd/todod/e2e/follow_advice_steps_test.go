@@ -19,7 +19,6 @@ import (
 var (
 	startAgain   = regexp.MustCompile(`start (the|this) node again`)
 	namedLoss    = regexp.MustCompile(`loses (?:any )?log entr(?:y|ies) (?:from )?(\d+).*--accept-loss`)
-	resetAdvice  = regexp.MustCompile(`start the node, run 'todod token[^']*' on a member, then 'todod join TOKEN --socket \S+' here`)
 	tokenCommand = regexp.MustCompile(`'todod (token[^']*)'`)
 )
 
@@ -98,7 +97,7 @@ func (o *operator) follow(n *node, said string) {
 		o.recover(n)
 	case strings.Contains(said, ifNoLeader) && !o.canElect(o.others(n)):
 		o.recoverCluster()
-	case strings.Contains(said, "'todod reset") && strings.Contains(said, "join again"):
+	case strings.Contains(said, "'todod reset --join TOKEN"):
 		o.joinAgain(n, said)
 	case strings.Contains(said, recoverSteps):
 		o.recoverCluster()
@@ -201,18 +200,10 @@ func (o *operator) startWithToken(n *node, said string) {
 	n.start()
 }
 
+// joinAgain resets a node with the token that a message names, and starts it with its settings unchanged.
 func (o *operator) joinAgain(n *node, advice string) {
-	t := o.t
 	o.repairs++
-	said := wantCommand(t, 0, append(advisedLine(t, advice, "reset"), "--yes")...)
-	if !resetAdvice.MatchString(said) {
-		t.Fatalf("reset says: %s", said)
-	}
-	if len(n.Env) > 0 && strings.Contains(said, "(TODOD_JOIN), start it with the token there") {
-		o.startWithToken(n, said)
-		return
-	}
+	line := withToken(advisedLine(o.t, advice, "reset"), o.token(n, advice))
+	wantCommand(o.t, 0, append(line, "--yes")...)
 	n.start()
-	waitReady(t, n)
-	wantCommand(t, 0, "join", o.token(n, said), "--server", n.HTTP)
 }

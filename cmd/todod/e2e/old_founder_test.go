@@ -38,10 +38,8 @@ func oldFounderOfThree(t *testing.T) {
 	n1.runPrinted(said, `'todod (backup) FILE' here`, t.TempDir()+"/copy", "--server", n1.HTTP)
 	token := n2.runPrinted(said, `'todod (token[^']*)' on n[23]`, "--server", n2.HTTP)
 	n1.terminate()
-	n1.runPrinted(said, `'todod (reset)' here`, "--yes", "--data", n1.Data)
+	n1.runPrinted(said, `'todod (reset --join) TOKEN' here`, token, "--yes", "--data", n1.Data)
 	n1.start()
-	waitReady(t, n1)
-	n1.runPrinted(said, `'todod (join) TOKEN' here`, token, "--server", n1.HTTP)
 	g.wantOneCluster()
 }
 

@@ -29,6 +29,9 @@ func TestE2EOutOfDate_Slow(t *testing.T) {
 	t.Parallel()
 	for name, story := range map[string]func(*rollbackStory){
 		"clients leave an old copy":  (*rollbackStory).leaveOldCopy,
+		"a watch saw an old copy":    (*rollbackStory).watchOldCopy,
+		"the only machine":           (*rollbackStory).rollBackOnlyMachine,
+		"a member starts over":       (*rollbackStory).startOver,
 		"the voter's folder is kept": func(s *rollbackStory) { s.mergeFolders("n1") },
 		"the other folder is kept":   func(s *rollbackStory) { s.mergeFolders("n2") },
 	} {
@@ -145,13 +148,12 @@ func (s *rollbackStory) leaveOldCopy() {
 	s.run("todo export home copy.json --attachments files", "1 attachment in files")
 
 	// The printed steps work after a removal too.
-	s.run("todod remove n1 --socket "+n2.socket(), "'todod reset' there")
+	s.run("todod remove n1 --socket "+n2.socket(), "'todod reset --help'")
 	token := n2.runPrinted(said, `'todod (token[^']*)' on n[23]`, "--socket", n2.socket())
 	n1.terminate()
-	n1.runPrinted(said, `'todod (reset)' here`, "--yes", "--data", n1.Data)
+	n1.runPrinted(said, `'todod (reset --join) TOKEN' here`, token, "--yes", "--data", n1.Data)
 	n1.start()
 	waitReady(s.t, n1)
-	n1.runPrinted(said, `'todod (join) TOKEN' here`, token, "--server", n1.HTTP)
 	s.run("todo get home count --server "+n1.HTTP, "2")
 }
 

@@ -16,7 +16,7 @@ import (
 func wantSentence(t *testing.T, stderr, says string, never ...string) {
 	t.Helper()
 	line := strings.TrimSpace(logLine.ReplaceAllString(stderr, ""))
-	line = resetFlags.ReplaceAllString(line, "'todod reset'")
+	line = resetFlags.ReplaceAllString(line, "'todod reset --join TOKEN'")
 	line = closingFlags.ReplaceAllString(line, "")
 	if line == "" || strings.Contains(line, "\n") || len(line) > 400 {
 		t.Errorf("stderr should be one sentence:\n%s", stderr)
@@ -34,7 +34,7 @@ func wantSentence(t *testing.T, stderr, says string, never ...string) {
 var (
 	logLine      = regexp.MustCompile(`(?m)^time=\S+ level=.*\n`)
 	closingFlags = regexp.MustCompile(`\. For this node, add --.*'\.$`)
-	resetFlags   = regexp.MustCompile(`'todod reset --data \S+ --id \w+'`)
+	resetFlags   = regexp.MustCompile(`'todod reset --join TOKEN --data \S+ --id \w+'`)
 )
 
 func TestE2ECannotStart(t *testing.T) {
@@ -91,7 +91,7 @@ func TestE2ECannotStart(t *testing.T) {
 			if code != c.code {
 				t.Errorf("exit code %d, want %d", code, c.code)
 			}
-			if c.code == 73 && !strings.Contains(stderr, "'todod reset --data "+c.args[1]+" --id n1'") {
+			if c.says == "damaged" && !strings.Contains(stderr, "'todod reset --join TOKEN --data "+c.args[1]+" --id n1'") {
 				t.Errorf("%q should advise a reset with the same --data and --id", stderr)
 			}
 			wantSentence(t, stderr, c.says, dir)

@@ -82,8 +82,8 @@ func (l *Leadership) checkRetry(ctx context.Context, req joining.Request) error 
 	// A node names no cluster until it has the answer, and runs Raft only afterwards.
 	if req.Group == "" && l.hasRunRaft(recorded) {
 		return nodeerr.Refuse(nodeerr.Conflict, "node %s has joined already, and this data folder is a copy from before that: "+
-			"run 'todod reset' on this machine. If 'todod status' on a member shows %[1]s as down, "+
-			"join with a token from 'todod token --replace %[1]s'. Otherwise give this node another --id (TODOD_ID)", req.ID)
+			"if 'todod status' on a member shows %[1]s as down, run 'todod token --replace %[1]s' there, "+
+			"then 'todod reset --join TOKEN' on this machine. Otherwise reset this node, and give it another --id (TODOD_ID)", req.ID)
 	}
 	return nil
 }
