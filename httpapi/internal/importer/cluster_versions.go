@@ -8,4 +8,6 @@ const (
 
 	chosenZoneSince      = 3
 	renamedSectionsSince = 3
+
+	bytesSince = 8
 )
