@@ -18,3 +18,11 @@ func TestDefaultListMayBeShared(t *testing.T) {
 		}
 	}
 }
+
+func TestBinaryValueOpensNoEditor(t *testing.T) {
+	m := &model{}
+	openEditor := m.editNotes(api.Entry{Bytes: &api.Bytes{Size: 2}})
+	if openEditor != nil || !m.isError || !strings.Contains(m.message, "binary or large") {
+		t.Errorf("got the message %q, want a refusal and no editor", m.message)
+	}
+}
