@@ -29,6 +29,7 @@ export interface Entry extends Fields {
   etag?: string;
   uid?: string;
   ttl?: number; // the lifetime of a value in seconds, as it was put
+  bytes?: { size: number }; // of a binary or large value, which the notes only describe
   due?: string;
   completed?: string;
   completed_by?: string;

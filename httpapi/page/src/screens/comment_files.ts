@@ -31,7 +31,8 @@ export const fileOf = (e: Address, { id, attachment: file }: Comment): ShownFile
 /** plainName replaces the characters that reverse the direction of text, and so could disguise the end of a name. */
 export const plainName = (name: string): string => name.replace(/[\u202a-\u202e\u2066-\u2069]/g, "_");
 
-async function save(file: ShownFile): Promise<void> {
+/** save lets the browser download a file. Its type keeps the browser from showing it as a page. */
+export async function save(file: Pick<ShownFile, "name" | "read">): Promise<void> {
   const link = document.createElement("a");
   link.download = plainName(file.name);
   link.href = URL.createObjectURL(new Blob([await file.read()], { type: "application/octet-stream" }));

@@ -163,6 +163,7 @@ export function entryPanel(list: string, id: number): HTMLElement {
   });
   const state = (): string => {
     last = known() ?? last;
+    if (known()?.bytes) return "bytes"; // such a value has another row than notes
     return known() ? "there" : last || missing() ? "gone" : "loading";
   };
   renderKeyed(panel, state, () => {

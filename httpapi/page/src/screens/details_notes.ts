@@ -42,7 +42,7 @@ function durationText(seconds: number): string {
 }
 
 /** lifetimeNote says how long a value lives after a put. Only the leader knows how much of that is left. */
-function lifetimeNote(e: () => Entry): HTMLElement {
+export function lifetimeNote(e: () => Entry): HTMLElement {
   const text = (): string => {
     const { ttl } = e();
     return ttl ? words.lifetime(durationText(ttl)) : "";

@@ -11,6 +11,7 @@ import { problemText } from "../data/problems.ts";
 import { connected } from "../data/stream.ts";
 import { fieldLabels } from "../ui/field_labels.ts";
 import { sheet } from "../ui/sheet.ts";
+import { bytesText } from "../ui/sizes.ts";
 
 const words = TEXTS("history");
 
@@ -22,6 +23,7 @@ const labels: Record<string, string> = {
   start: words.start,
   tz: t.ownZone,
   repeat_from: words.repeatFrom,
+  bytes: words.value,
 };
 
 export interface EntryChange {
@@ -35,6 +37,7 @@ export interface EntryChange {
 function valueText(name: string, value: unknown): string {
   if (!value) return "";
   if (name === "date" || name === "start") return fullDay(String(value));
+  if (name === "bytes") return bytesText((value as { size: number }).size);
   if (name === "time") return timeText(String(value));
   if (name === "assignee") return displayName(String(value));
   if (name === "rotation") return (value as string[]).map(displayName).join(" → ");
@@ -49,8 +52,10 @@ function fieldText(name: string, values: { from: unknown; to: unknown }): string
   return !from ? words.set({ field, to }) : to ? words.changed({ field, from, to }) : words.removed(field);
 }
 
-/** isImplied reports whether a field only came or went with the time, or went with the repeat. */
-function isImplied(name: string, { time, repeat }: EntryChange["fields"]): boolean {
+/** isImplied reports whether a field only came or went with another, such as a zone with its time. */
+function isImplied(name: string, { time, repeat, bytes }: EntryChange["fields"]): boolean {
+  if (name === "notes" && bytes) return Boolean(bytes.to); // they only describe the bytes
+  if (name === "bytes") return !bytes.to; // new notes have replaced them
   if (name === "tz" && time) return !time.from || !time.to;
   if (name === "repeat_from" && repeat) return !repeat.to;
   return false;
