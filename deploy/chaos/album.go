@@ -21,12 +21,14 @@ const (
 	albumPause              = 300 * time.Millisecond
 )
 
-// album uploads, downloads and deletes the attachments of one to-do. It repeats each write with its key until that is acknowledged.
+// album uploads, downloads and deletes the attachments of one to-do, and writes binary values beside it.
+// It repeats each write with its key until that is acknowledged.
 type album struct {
 	l       *load
 	list    string
 	random  *rand.Rand
-	pending albumWrite // the write that is not acknowledged yet, or nil
+	pending albumWrite        // the write that is not acknowledged yet, or nil
+	values  map[string]string // by key: the binary values, once no write is pending
 
 	mu    sync.Mutex
 	files map[uint64][]byte // by the ID of their comment: the acknowledged files that nobody has tried to delete
@@ -41,6 +43,7 @@ func (l *load) fillAlbum() *album {
 		list:   fmt.Sprint("album.", l.part),
 		random: rand.New(rand.NewPCG(l.r.opt.seed, 1<<37+uint64(l.part))),
 		files:  map[uint64][]byte{},
+		values: map[string]string{},
 	}
 
 	key := api.NewKey()
@@ -70,8 +73,20 @@ func (a *album) ids() []uint64 {
 	return slices.Sorted(maps.Keys(a.files))
 }
 
-// nextWrite returns an upload, or a deletion if the album is full.
+// randomBytes returns from 1 to maxSize bytes.
+func (a *album) randomBytes(maxSize int) []byte {
+	data := make([]byte, 1+a.random.IntN(maxSize))
+	for i := range data {
+		data[i] = byte(a.random.Uint32())
+	}
+	return data
+}
+
+// nextWrite returns the write of a value, an upload, or the deletion of a file if the album is full.
 func (a *album) nextWrite() albumWrite {
+	if a.random.IntN(3) == 0 {
+		return a.nextValueWrite()
+	}
 	opt := api.WriteOptions{Key: api.NewKey()}
 	if ids := a.ids(); len(ids) >= albumFiles {
 		id := ids[1+a.random.IntN(len(ids)-1)] // the first file goes through all faults
@@ -84,11 +99,7 @@ func (a *album) nextWrite() albumWrite {
 		}
 	}
 
-	data := make([]byte, 1+a.random.IntN(albumChunks*fsm.ChunkSize))
-	for i := range data {
-		data[i] = byte(a.random.Uint32())
-	}
-
+	data := a.randomBytes(albumChunks * fsm.ChunkSize)
 	return func(ctx context.Context, c *api.Client) error {
 		added, _, err := c.Attach(ctx, a.list, 1, "photo", bytes.NewReader(data), opt)
 		if err == nil {
@@ -156,7 +167,7 @@ func (a *album) readEverywhere() {
 	}
 }
 
-// check finishes the last write after the load has ended. Then each member must have exactly the acknowledged files.
+// check finishes the last write after the load has ended. Then each member must have exactly the acknowledged files and values.
 func (a *album) check() {
 	r := a.l.r
 	for a.pending != nil || len(a.ids()) == 0 {
@@ -166,6 +177,7 @@ func (a *album) check() {
 		r.await("a write to the album", func() error { return a.send(r.ctx) })
 	}
 	a.readEverywhere()
+	a.checkValues()
 	for _, n := range r.members() {
 		var all []api.Comment
 		r.await("the comments", func() (err error) {
@@ -178,7 +190,7 @@ func (a *album) check() {
 	}
 }
 
-// changeUnrecorded deletes a file and uploads another. A restore must undo both.
+// changeUnrecorded deletes a file, uploads another and puts a value. A restore must undo all that.
 func (a *album) changeUnrecorded() {
 	r := a.l.r
 	ctx, cancel := r.timeoutContext()
@@ -187,5 +199,7 @@ func (a *album) changeUnrecorded() {
 	_, err := c.DeleteComment(ctx, a.list, 1, a.ids()[0], api.WriteOptions{})
 	r.must(err)
 	_, _, err = c.Attach(ctx, a.list, 1, "since", bytes.NewReader([]byte("since")), api.WriteOptions{})
+	r.must(err)
+	_, err = c.PutValue(ctx, a.list, valuePrefix+"0", "\x00since", api.WriteOptions{})
 	r.must(err)
 }
