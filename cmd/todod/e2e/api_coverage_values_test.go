@@ -36,7 +36,7 @@ func (d *day) values() {
 
 // binaryValues puts bytes under the key db/gz, overwrites them in a batch, and reads both values.
 func (d *day) binaryValues(path string) {
-	const key, gzipHead = "/db/gz", "\x1f\x8b\x08"
+	const key, gzipHead = "/db%2Fgz", "\x1f\x8b\x08"
 	put := d.send(201, "PUT", path+key, gzipHead, "Content-Type", "application/octet-stream")
 	d.sendOK("POST", "/v1/batch", `{"commands":[{"op":"put","list":"`+d.list("values")+`","key":"db/gz","base64":"AP8="}]}`)
 
