@@ -54,8 +54,10 @@ func (w *logWriter) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
-// logExitReason logs the reason why the node exits.
-func (w *logWriter) logExitReason(why string) { fmt.Fprintf(w, "todod: %s\n", cli.Safe(why)) }
+// logExitReason logs the reason why the node exits. At a terminal, it is laid out like the error of any command.
+func (w *logWriter) logExitReason(why string) {
+	fmt.Fprintln(w, cli.LayOut("todod: "+cli.Safe(why), cli.Columns(w.to)))
+}
 
 // flush ends the log. It waits for the reader for up to logFlushTimeout.
 func (w *logWriter) flush() {

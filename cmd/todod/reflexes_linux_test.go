@@ -237,7 +237,7 @@ func (c *console) testRepairs() {
 		}
 		return nil
 	}))
-	c.run("status SOCKET", 5)
+	c.run("status SOCKET", 5).WantText("1. First run 'todod status'", "3. Start the nodes that are down.")
 
 	first := c.nodes[0]
 	first.Kill()

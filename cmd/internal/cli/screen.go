@@ -7,7 +7,7 @@ import (
 	"sync"
 )
 
-// screen writes messages to a terminal. It wraps them between words, and erases a line of progress before each.
+// screen writes messages to a terminal. It lays them out, and erases a line of progress before each.
 type screen struct {
 	terminal *os.File
 
@@ -15,13 +15,21 @@ type screen struct {
 	progressWidth int // the columns of the line of progress, or 0 if none is shown
 }
 
-// Fit returns a writer that wraps the lines of each write, if w is a terminal. Otherwise it returns w, so that a file
+// Fit returns a writer that applies LayOut to each write, if w is a terminal. Otherwise it returns w, so that a file
 // or a pipe gets whole lines. The standard error of every command is such a writer.
 func Fit(w io.Writer) io.Writer {
 	if file, ok := w.(*os.File); ok && Terminal(file) {
 		return &screen{terminal: file}
 	}
 	return w
+}
+
+// LayOut numbers the steps of a message and wraps it, for a terminal of width columns. A width of 0 leaves it as it is.
+func LayOut(message string, width int) string {
+	if width == 0 {
+		return message
+	}
+	return Wrap(NumberSteps(message), width, 0)
 }
 
 // Raw returns the writer that Fit was given. It is for a log, and for other programs.
@@ -35,7 +43,7 @@ func Raw(w io.Writer) io.Writer {
 func (s *screen) Write(message []byte) (int, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	text := s.eraseProgress() + Wrap(string(message), Columns(s.terminal), 0)
+	text := s.eraseProgress() + LayOut(string(message), Columns(s.terminal))
 	if _, err := s.terminal.WriteString(text); err != nil {
 		return 0, err
 	}

@@ -44,9 +44,11 @@ func TestWrap(t *testing.T) {
 // Wrapping changes only the space between words.
 func FuzzWrap(f *testing.F) {
 	f.Add("todo: run 'todo ls' first: todo add  Milk --list a/b? [y/N] ", 12)
+	f.Add("todod: 'todod a. To B' 'todod c', then 'todod d: e'. F", 30)
 	f.Fuzz(func(t *testing.T, text string, width int) {
 		text = SafeLines(text)
 		got := Wrap(text, width%200, 2)
+		NumberSteps(text) // it must not panic
 		if strings.Join(strings.Fields(got), " ") != strings.Join(strings.Fields(text), " ") {
 			t.Errorf("Wrap(%q, %d) = %q", text, width%200, got)
 		}
