@@ -109,6 +109,13 @@ func TestReflow(t *testing.T) {
 	}
 }
 
+func TestReflowKeepsStepsApart(t *testing.T) {
+	got := Reflow("To join:\n1. Stop it, which exits with\n5. Wait.\n2. Start it.", 100)
+	if want := "To join:\n1. Stop it, which exits with 5. Wait.\n2. Start it."; got != want {
+		t.Errorf("got\n%s\nwant\n%s", got, want)
+	}
+}
+
 // The exit codes match the README.
 func TestExitCodes(t *testing.T) {
 	answer := func(code api.Code) error {
