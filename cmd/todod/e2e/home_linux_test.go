@@ -179,7 +179,7 @@ func TestHomeWithoutAnOpenPort(t *testing.T) {
 	bob.run("todo add garden Tulips", "Tulips")
 	before := ann.everything("home", "gifts") + bob.everything("ann/home", "garden")
 
-	copyOffSite(t, left[0], manualLines(t, "off-site.md", `n1\$ .*`)[:2])
+	copyOffSite(t, left[0], manualLines(t, "off-site.md", `n1\$ .*`)[:setUpLines])
 	for _, at := range left {
 		at.destroy()
 	}
@@ -256,14 +256,20 @@ func outliveTheOrderer(t *testing.T, nodes []*machine, device, internet *machine
 	return slices.Delete(slices.Clone(nodes), dead, dead+1)
 }
 
+// setUpLines is the number of commands in off-site.md that come before its checklist.
+const setUpLines = 3
+
 // copyOffSite sets up restic on a node as the manual says, and waits for the first copy.
 func copyOffSite(t *testing.T, m *machine, commands []string) {
 	for _, line := range commands {
-		m.shell(line, "")
+		if !strings.Contains(line, "systemctl restart") {
+			m.shell(line, "")
+			continue
+		}
+		m.addBackupCommand()
+		m.node.Kill()
+		m.start("")
 	}
-	m.addBackupCommand()
-	m.node.Kill()
-	m.start("")
 	m.awaitCopy()
 }
 
@@ -296,7 +302,7 @@ func followChecklist(t *testing.T, machines []*machine, env []string) {
 		m.addBackupCommand()
 	}
 	var snapshot, file, out string
-	for _, line := range manualLines(t, "off-site.md", `n[12]\$ .*`)[2:] {
+	for _, line := range manualLines(t, "off-site.md", `n[12]\$ .*`)[setUpLines:] {
 		at := first
 		if strings.HasPrefix(line, "n2$") {
 			at = second

@@ -53,6 +53,14 @@ func (r *runbook) run(line, says string) string {
 	return out
 }
 
+// runAndConfirm is run for a line that asks a question.
+func (r *runbook) runAndConfirm(line, says string) {
+	r.t.Helper()
+	r.tried(line)
+	id, command, _ := strings.Cut(line, "$ ")
+	r.on[id].run(strings.ReplaceAll(command, "todod1-...", r.token)+" --yes", says)
+}
+
 // tried checks that the manual has a line, and removes it from those that are left.
 func (r *runbook) tried(line string) {
 	r.t.Helper()
@@ -121,6 +129,15 @@ func TestE2ERunbook_Slow(t *testing.T) {
 	m[2].reinstall("n3") // n3 is dead, and its replacement has the same name
 	r.run("n1$ sudo todod token --replace n3", "todod1-")
 	r.run("n3$ sudo todod join todod1-...", "n3 joined the cluster")
+	working(3)
+
+	// n3 starts over on the same machine. These machines have no systemd, so the test stops and starts the node.
+	r.run("n1$ sudo todod token --replace n3", "todod1-")
+	r.tried("n3$ sudo systemctl stop todod")
+	m[2].node.Kill()
+	r.runAndConfirm("n3$ sudo todod reset --join todod1-...", "as a voter")
+	r.tried("n3$ sudo systemctl start todod")
+	m[2].start("n3")
 	working(3)
 
 	signIn(r.run("n1$ sudo todod user reset ann", "Each phone and program needs a new token"))
