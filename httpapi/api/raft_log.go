@@ -32,6 +32,8 @@ type RaftEntry struct {
 	Voters []string `json:"voters,omitempty"` // of a configuration
 	// Operations counts the operations on to-dos by name, such as put. Any other command counts as other.
 	Operations map[string]int `json:"operations,omitempty"`
+	// ClusterCommands counts the cluster's own commands by name, such as session. Operations counts them as other.
+	ClusterCommands map[string]int `json:"cluster_commands,omitempty"`
 }
 
 // Snapshot is the result of a snapshot on request.

@@ -101,12 +101,20 @@ func TestE2ELogShowsNoContent(t *testing.T) {
 	if len(answer.Entries) != int(first)-1+len(commands) {
 		t.Fatalf("got %d entries, want %d and %d marked ones", len(answer.Entries), first-1, len(commands))
 	}
-	allowed := regexp.MustCompile(`^\{"index":\d+,"term":\d+,"kind":"commands","operations":\{"([a-z_]{3,14})":1\}\}$`)
+	allowed := regexp.MustCompile(`^\{"index":\d+,"term":\d+,"kind":"commands","operations":\{"([a-z_]{3,14})":1\}` +
+		`(?:,"cluster_commands":\{"([a-z]+)":1\})?\}$`)
+	clusterCommands := map[fsm.Type]string{
+		fsm.TypeTerm: "term", fsm.TypeSession: "session", fsm.TypeMember: "member", fsm.TypeVersion: "version",
+		fsm.TypeSecret: "secret", fsm.TypeMark: "mark", fsm.TypeSweep: "sweep", fsm.TypePurge: "purge",
+	}
 	names := map[string]int{}
 	for i, entry := range answer.Entries[first-1:] {
 		m := allowed.FindSubmatch(entry)
 		if m == nil || i < 256 && string(m[1]) != "other" {
 			t.Fatalf("a command of type %d is described as %s", commands[i].Type, entry)
+		}
+		if want := clusterCommands[commands[i].Type]; string(m[2]) != want {
+			t.Errorf("a command of type %d is described as %s, want the cluster command %q", commands[i].Type, entry, want)
 		}
 		names[string(m[1])]++
 	}

@@ -48,6 +48,21 @@ type LogEntry struct {
 	Voters        []string          // of a configuration, sorted
 	Operations    map[todo.Kind]int // how many operations on to-dos of each kind
 	OtherCommands int               // how many commands are not on to-dos
+
+	// ClusterCommands counts those of the other commands that the cluster proposes for itself, by name.
+	ClusterCommands map[string]int
+}
+
+// clusterCommandNames names the types of command that the cluster proposes for itself. The API has these names.
+var clusterCommandNames = map[fsm.Type]string{
+	fsm.TypeTerm:    "term",
+	fsm.TypeSession: "session",
+	fsm.TypeMember:  "member",
+	fsm.TypeVersion: "version",
+	fsm.TypeSecret:  "secret",
+	fsm.TypeMark:    "mark",
+	fsm.TypeSweep:   "sweep",
+	fsm.TypePurge:   "purge",
 }
 
 // DescribeLog describes up to limit entries that begin at the index from, or the last ones if from is 0. It returns fewer
@@ -112,9 +127,21 @@ func describeEntry(entry *raft.Log) LogEntry {
 		if _, commands, err := fsm.DecodeLogEntry(entry.Data); err == nil {
 			desc.Kind = EntryCommands
 			desc.Operations, desc.OtherCommands = countOperations(commands)
+			desc.ClusterCommands = countClusterCommands(commands)
 		}
 	}
 	return desc
+}
+
+// countClusterCommands counts the commands that clusterCommandNames has, by name.
+func countClusterCommands(commands []fsm.Command) map[string]int {
+	counts := map[string]int{}
+	for _, c := range commands {
+		if name, found := clusterCommandNames[c.Type]; found {
+			counts[name]++
+		}
+	}
+	return counts
 }
 
 // countOperations counts the operations on to-dos by kind. others counts the commands of any other type, and those
