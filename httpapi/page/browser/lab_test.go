@@ -72,6 +72,14 @@ func TestLabPage(t *testing.T) {
 	b.size(1280, 744, "light")
 	b.runInLab(".card", "put", "milk", "milk is entry")
 	b.wait(`document.querySelector(".leader .processes").textContent === "list processes: lab (handled 1)"`)
+
+	// Only the put stands out. Each entry has a name and a purpose, and each button has a tooltip.
+	const entries = `[...document.querySelectorAll(".leader .entry")]`
+	b.expect("writes", entries+`.filter(e => !e.matches(".by-cluster")).map(e => e.lastChild.data)`, "put milk")
+	b.expect("unexplained", entries+`.map(e => e.title).filter(title => !/: (?!other)\w.*\n\w/.test(title))`, "")
+	b.expect("tooltips", `[...document.querySelectorAll("button")].every(b => b.title.endsWith("."))`, "true")
+	b.expect("colours", `new Set(`+entries+`.slice(-2).map(e => getComputedStyle(e).backgroundColor)).size`, "2")
+
 	b.runInLab(".leader", "cut --put", "eggs", "answered 504")
 	b.wait(`[...document.querySelectorAll(".processes")].map(chip => chip.textContent).join("") === "list processes: none"`)
 	b.runInLab(".leader", "put", "bread", "bread is entry")

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"todod/cmd/localnode"
-	"todod/cmd/todod/internal/logtable"
 	"todod/httpapi/api"
 )
 
@@ -242,4 +241,4 @@ func (l *lab) label(id entryID) string {
 }
 
 // kind describes an entry.
-func (l *lab) kind(e api.RaftEntry) string { return cmp.Or(l.label(idOf(e)), logtable.Kind(e)) }
+func (l *lab) kind(e api.RaftEntry) string { return cmp.Or(l.label(idOf(e)), entryName(e)) }

@@ -66,6 +66,9 @@ type cell struct {
 	State logtable.State `json:"state"`
 	Term  uint64         `json:"term,omitempty"`
 	Label string         `json:"label,omitempty"`
+
+	Purpose   string `json:"purpose,omitempty"`
+	ByCluster bool   `json:"by_cluster,omitempty"` // the entry holds no write of a user
 }
 
 // servePage serves the page on a free loopback port until ctx ends.
@@ -169,6 +172,8 @@ func (p *page) cellOf(column logtable.Column, index uint64) cell {
 	c := cell{Index: index, State: state, Term: entry.Term}
 	if state == logtable.Committed || state == logtable.Uncommitted {
 		c.Label = p.lab.kind(entry)
+		c.Purpose = entryPurpose(entry)
+		c.ByCluster = isClusterEntry(entry)
 	}
 	return c
 }

@@ -5,6 +5,22 @@ const nodes = document.querySelector("#nodes");
 const answers = document.querySelector("#answers");
 const status = document.querySelector("#status");
 
+// The tooltips of the buttons, by their text.
+const tooltips = {
+  put: "Write the key through this node. A follower passes the write to the leader.",
+  get: "Read the key at this node. A majority first confirms the leader, so the answer is current.",
+  "get stale": "Read the key from this node's own copy. The node asks nobody, so the answer may be out of date.",
+  kill: "Kill this node's process, as kill -9 does. Its log stays on disk.",
+  start: "Start this node again, with the log that it has on disk.",
+  freeze: "Suspend this node, as when a laptop sleeps. It notices nothing until you thaw it.",
+  thaw: "Let this frozen node run again.",
+  cut: "Cut this node off from the other nodes. You can still reach it.",
+  "cut --put": "Put the key at this leader, and cut the leader off after it has stored the entry and before it has sent it.",
+  snapshot: "Make this node take a snapshot of its data, and cut its log to one entry.",
+  heal: "Connect all nodes again.",
+  join: "Add a fourth or a fifth node.",
+};
+
 let running = ""; // the command that has not been answered yet
 let lastExchange = 0;
 let requests = 0;
@@ -15,6 +31,10 @@ function element(tag, className, ...children) {
   made.className = className;
   made.append(...children);
   return made;
+}
+
+function explainButtons(part) {
+  for (const button of part.querySelectorAll("button")) button.title = tooltips[button.textContent];
 }
 
 // cardOf returns the card of a node. Cards are never replaced, so their buttons keep the focus.
@@ -35,7 +55,8 @@ function cellOf(cell) {
   const entry = element("div", "entry");
   if (cell.term) {
     entry.append(element("b", "", `t${cell.term}`), cell.label);
-    entry.title = `Entry ${cell.index} of term ${cell.term}: ${cell.label}`;
+    entry.title = `Entry ${cell.index} of term ${cell.term}: ${cell.label}\n${cell.purpose}`;
+    entry.classList.toggle("by-cluster", Boolean(cell.by_cluster));
     entry.style.setProperty("--hue", 70 + ((cell.term * 100 + 240) % 260)); // far apart, and never the red of a cut
   } else if (cell.state === "compacted") {
     entry.append("in the snapshot");
@@ -80,6 +101,7 @@ function showNode(node) {
   for (const button of card.querySelectorAll("button")) {
     button.ariaDisabled = String(!canPress(button.dataset.command, node));
   }
+  explainButtons(card);
 }
 
 function showExchange(exchange) {
@@ -128,6 +150,7 @@ document.addEventListener("click", (event) => {
   if (button && !running) press(button);
 });
 
+explainButtons(document.querySelector("header"));
 for (;;) {
   showStatus(await load("state"));
   await new Promise((resolve) => setTimeout(resolve, pollEvery));
