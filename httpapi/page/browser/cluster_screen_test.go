@@ -71,6 +71,16 @@ func TestAdminScreens(t *testing.T) {
 
 	next.Kill()
 	b.waitText(".verdict.leaderless", "Changes wait until 2 are up.")
+	b.waitText(".toast.off.on", "Changes wait until 2 of 3 nodes are up.")
+
+	// The warning ends with the outage, although this tab writes nothing.
+	if err := next.Start(); err != nil {
+		t.Fatal(err)
+	}
+	b.waitText(".verdict.degraded", "2 of 3 voting nodes up.")
+	b.wait(`!document.querySelector(".toast.off.on")`)
+
+	next.Kill()
 	last.Kill()
 	b.waitText(".verdict", "No node answers")
 }

@@ -10,16 +10,18 @@ import { lists } from "./store.ts";
 /** A Draft is the text of a field, and the stored text that it replaces. */
 export interface Draft {
   text: string;
-  base?: string;
+  base?: string; // of a new comment or subtask: the mark of its to-do
 }
 
 const maxAge = 30 * 86_400_000; // ms; the field of a draft may be gone
-const memory = new Map<string, Draft | undefined>(); // localStorage may be blocked or full
 const keyInTab = (key: string): string => `draft ${untrack(signedInAs)} ${key}`; // as release 0.3.0 writes it
 
 /** draftKey names a field of a to-do. It stays the same when the to-do gets its id or its list gets another name. */
 export const draftKey = (field: string, e: Entry): string =>
   `${field} ${untrack(lists).get(e.list)?.id ?? e.list}/${e.uid ?? e.id}`;
+
+/** The drafts that localStorage did not take, because it is blocked or full. */
+export const memory: Map<string, Draft | undefined> = new Map();
 
 export function readDraft(key: string): Draft | undefined {
   try {
@@ -48,8 +50,8 @@ export const deleteOldDrafts = (): void =>
   deleteDrafts((key) => Date.now() - JSON.parse(localStorage[key]).at > maxAge);
 
 /** keepTyped restores the draft of a field and saves what is typed. It returns a function that drops the draft. */
-export function keepTyped(field: HTMLInputElement | HTMLTextAreaElement, key: string): () => void {
+export function keepTyped(field: HTMLInputElement | HTMLTextAreaElement, key: string, base?: string): () => void {
   field.value = readDraft(key)?.text ?? field.value;
-  field.addEventListener("input", () => writeDraft(key, field.value ? { text: field.value } : undefined));
+  field.addEventListener("input", () => writeDraft(key, field.value ? { text: field.value, base } : undefined));
   return () => writeDraft(key);
 }

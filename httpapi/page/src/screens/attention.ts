@@ -5,6 +5,7 @@ import type { Item } from "../base/types.ts";
 import { until } from "../base/view.ts";
 import { me } from "../data/accounts.ts";
 import { isInstalled } from "../data/install.ts";
+import { endMinorities } from "../data/minority.ts";
 import { followNews, keepNews } from "../data/news.ts";
 import { preferences } from "../data/preferences.ts";
 import { loadRings, ringing } from "../data/ringing.ts";
@@ -47,6 +48,7 @@ export function speakUp(followers: ((item: Item) => void)[]): void {
   announceArrivals(document.querySelector(".toasts") as HTMLElement);
   keepLastScreen();
   sendComments();
+  void endMinorities();
   void loadRings();
   void until(() => ringing().length > 0).then(showReminderCards);
   void until(() => Boolean(preferences().targets_lost)).then(showLostTargets);

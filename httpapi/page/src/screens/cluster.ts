@@ -174,7 +174,8 @@ function details(): HTMLElement[] {
     const c = watch.status();
     return c ? upkeep(c) : [];
   });
-  const picture = h("div", {}, verdictBanner(watch), clusterPicture(watch), h("small", {}, source));
+  const legend = h("div", { class: "legend" }, h("small", {}, t.processesHelp), h("small", {}, source));
+  const picture = h("div", {}, verdictBanner(watch), clusterPicture(watch), legend);
   return [picture, eventLog(watch), facts, attachmentSection(watch), joinSection(watch)];
 }
 

@@ -2,11 +2,10 @@
 
 import { t } from "../base/messages.ts";
 import type { Entry } from "../base/types.ts";
-import { computed, effect, h, icon, onCleanup, setProp, signal, stable } from "../base/view.ts";
-import { findEntry, rowKey } from "../data/changes.ts";
-import { get } from "../data/client.ts";
-import { backgroundPath, closeEntry, route } from "../data/route.ts";
-import { hasGap, lists, mayWrite, putEntry, whenChecked } from "../data/store.ts";
+import { effect, h, icon, onCleanup, setProp } from "../base/view.ts";
+import { rowKey } from "../data/changes.ts";
+import { backgroundPath, closeEntry, openEntry, route } from "../data/route.ts";
+import { keyOf, lists, mayWrite } from "../data/store.ts";
 import { focusedKey, moveToList, setFields, toggleDone } from "../ui/actions.ts";
 import { conflictPrompts } from "../ui/conflicts.ts";
 import { isPhone } from "../ui/dock.ts";
@@ -15,6 +14,8 @@ import { entryAtPlace } from "../ui/place.ts";
 import { checkbox, focusRow, listDot, listTitle } from "../ui/row.ts";
 import { renderKeyed } from "../ui/screen.ts";
 import { pullToClose } from "../ui/sheet.ts";
+import { unsentComment } from "./comment_form.ts";
+import { type Address, watchEntry } from "./details_entry.ts";
 import { facts } from "./details_facts.ts";
 import { detailsMenu } from "./details_menu.ts";
 import { parentLink, subtasks } from "./details_subtasks.ts";
@@ -78,6 +79,7 @@ function details(e: () => Entry, conflicts: HTMLElement): HTMLElement[] {
     top(listChooser(e), detailsMenu(e)),
     parentLink(e),
     h("div", { class: () => `head p${Math.min(e().priority ?? 0, 4)}`, tabindex: -1 }, tick.node, title, titleProblem),
+    h("div", { class: "pinned-title", "aria-hidden": "true", "data-title": () => e().title }),
     conflicts,
     h("div", { class: "facts" }, ...facts(e), subtasks(e)),
     ...thread(e),
@@ -127,7 +129,7 @@ function asSheet(panel: HTMLElement, shown: () => Entry | undefined): HTMLElemen
 /** onEscape leaves a field, and keeps the focus in the panel. The next Escape closes the panel. */
 function onEscape(event: KeyboardEvent): void {
   const target = event.target as HTMLElement;
-  if (event.key !== "Escape" || !target.matches("input:not([type=checkbox]), select")) return;
+  if (event.key !== "Escape" || !target.matches("input:not([type=checkbox]), select, .unsent textarea")) return;
   event.stopPropagation();
   leaveField(target);
 }
@@ -138,17 +140,9 @@ function leaveTickBox(event: PointerEvent): void {
   if (isTick && event.pointerType === "mouse") (document.activeElement as HTMLElement).blur();
 }
 
-/** entryPanel returns the details of a to-do. */
-export function entryPanel(list: string, id: number): HTMLElement {
-  const known = computed(() => findEntry(list, id));
-  const missing = signal(false);
-  const read = (): Promise<void> =>
-    whenChecked() // drafts are kept by the id of the list
-      .then(() => get<Entry>(`/v1/lists/${encodeURIComponent(list)}/entries/${id}`))
-      .then(putEntry, () => missing.set(true));
-  if (!known()) void read();
-  const mayBeLeftOut = stable(() => !known() && hasGap(list)); // a reload drops the to-dos above the limit
-  effect(() => mayBeLeftOut() && read());
+/** entryPanel returns the details of a to-do. onMove gets its new address when somebody else moves it. */
+function entryPanel(first: Address, onMove: (to: Address) => void): HTMLElement {
+  const { known, isMissing, address } = watchEntry(first, onMove);
   let last: Entry | undefined; // the last known state, in case the to-do is deleted
   // Shortcuts act on the to-do that the panel shows, and the arrows go on from its place.
   const aimKeys = (e = known() ?? last): void => focusedKey.set(e ? rowKey(e) : "");
@@ -164,19 +158,44 @@ export function entryPanel(list: string, id: number): HTMLElement {
   const state = (): string => {
     last = known() ?? last;
     if (known()?.bytes) return "bytes"; // such a value has another row than notes
-    return known() ? "there" : last || missing() ? "gone" : "loading";
+    return known() ? "there" : last || isMissing() ? "gone" : "loading";
   };
+  const isShown = ({ list, id }: Address): boolean => list === address().list && id === address().id;
   renderKeyed(panel, state, () => {
-    const conflicts = conflictPrompts((c) => c.edits?.some((edit) => edit.list === list && edit.id === id) ?? false);
-    const first = known();
-    if (first) return details(() => known() ?? last ?? first, conflicts);
+    const conflicts = conflictPrompts((c) => c.edits?.some(isShown) ?? false);
+    const e = known();
+    if (e) return details(() => known() ?? last ?? e, conflicts);
+
+    const { list } = address();
     const name = h(
       "div",
       { class: "in-list" },
       listDot(() => list),
       listTitle(list),
     );
-    return [top(name), conflicts, h("p", { class: "last-done" }, state() === "gone" && words.goneEntry)];
+    const reason = h("p", { class: "last-done" }, state() === "gone" && words.goneEntry);
+    return [top(name), conflicts, reason, unsentComment(() => last)];
   });
   return asSheet(panel, () => last);
+}
+
+/** showOpenEntry gives each open to-do a new panel. One that is moved keeps its panel, with the typed text and the focus. */
+export function showOpenEntry(holder: HTMLElement): void {
+  let shown = ""; // the address in the panel
+  let panels = 0;
+  const panelNumber = (): string => {
+    const { open } = route();
+    const wanted = open ? keyOf(open.list, open.id) : "";
+    if (wanted !== shown) panels++;
+    shown = wanted;
+    return String(panels);
+  };
+  const onMove = ({ list, id }: Address): void => {
+    shown = keyOf(list, id);
+    openEntry(list, id);
+  };
+  renderKeyed(holder, panelNumber, () => {
+    const { open } = route();
+    return open ? [entryPanel(open, onMove)] : [];
+  });
 }

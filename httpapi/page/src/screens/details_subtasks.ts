@@ -5,8 +5,8 @@ import type { Entry } from "../base/types.ts";
 import { computed, each, effect, h, icon, type Row, untrack } from "../base/view.ts";
 import { findEntry, quickAdd } from "../data/changes.ts";
 import { get } from "../data/client.ts";
-import { draftKey, keepTyped } from "../data/drafts.ts";
 import { inOrder, subtasksOf } from "../data/listed.ts";
+import { keepTypedFor } from "../data/moved.ts";
 import { entryPath } from "../data/route.ts";
 import { keyOf, putEntry } from "../data/store.ts";
 import { toggleDone } from "../ui/actions.ts";
@@ -84,7 +84,7 @@ export function subtasks(e: () => Entry): HTMLElement {
     "aria-label": words.addSubtask,
     autocomplete: "off",
   });
-  const dropDraft = keepTyped(input, draftKey("subtask", e()));
+  const dropDraft = keepTypedFor(input, "subtask", e());
   onPastedLines(input, () => ({ list: e().list, parent: e() }));
   const onsubmit = (event: Event): void => {
     event.preventDefault();

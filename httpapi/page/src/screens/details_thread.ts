@@ -5,7 +5,8 @@ import type { Entry } from "../base/types.ts";
 import { h } from "../base/view.ts";
 import { displayName } from "../data/names.ts";
 import { signedInAs } from "../data/session.ts";
-import { commentForm } from "./comment_form.ts";
+import { mayWrite } from "../data/store.ts";
+import { commentForm, unsentComment } from "./comment_form.ts";
 import { commentList } from "./comments.ts";
 import { showHistory } from "./history.ts";
 
@@ -24,5 +25,6 @@ function lastDoneText({ completed, completed_by: by }: Entry): string {
 export function thread(e: () => Entry): HTMLElement[] {
   const all = h("button", { class: "link", onclick: () => showHistory(e) }, TEXTS("history").all);
   const lastDone = h("p", { class: "last-done", hidden: () => e().id <= 0 }, () => lastDoneText(e()), " ", all);
-  return [...commentList(e), lastDone, commentForm(e)];
+  const unsent = unsentComment(() => (mayWrite(e().list) ? undefined : e()));
+  return [...commentList(e), unsent, lastDone, commentForm(e)];
 }

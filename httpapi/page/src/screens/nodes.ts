@@ -8,14 +8,16 @@ import { currentNode, lastFailover, nodeName } from "../data/client.ts";
 import { cluster, isUp, members } from "../ui/cluster.ts";
 import { type ScreenSpec, scroller } from "../ui/screen.ts";
 
+const texts = TEXTS("nodes");
+
 function memberStatus(m: Pick<Member, "id" | "alive" | "last_contact_ms">): string {
   if (!isUp(m))
     return m.last_contact_ms > 0 ? t.noContactFor(secondsText(Math.round(m.last_contact_ms / 1000))) : t.noContact;
   const roles = [
-    ...(cluster()?.leader === m.id ? [t.leads] : []),
-    ...(nodeName(currentNode()) === m.id ? [t.answers] : []),
+    ...(cluster()?.leader === m.id ? [texts.leads] : []),
+    ...(nodeName(currentNode()) === m.id ? [texts.answers] : []),
   ];
-  return roles.join(", ") || t.isUp;
+  return roles.join(", ") || texts.isUp;
 }
 
 /** clusterPanel shows the status of each node. */
@@ -29,14 +31,14 @@ function clusterPanel(): HTMLElement {
         : down.length
           ? t.areDown(down.length)
           : members().length === 1
-            ? t.singleNode
-            : t.allUp;
+            ? texts.singleNode
+            : texts.allUp;
     const m = lastFailover();
     const text = m
-      ? t.failedOver({ to: nodeName(m.to), time: timeOf(m.at), took: (Math.ceil(m.took / 100) / 10).toFixed(1) })
+      ? texts.failedOver({ to: nodeName(m.to), time: timeOf(m.at), took: (Math.ceil(m.took / 100) / 10).toFixed(1) })
       : down.length || members().length === 1
         ? ""
-        : t.allUpMore;
+        : texts.allUpMore;
     const rows = members().map((one) =>
       h("li", {}, h("u", { class: isUp(one) ? "" : "gone" }), h("span", {}, one.id), h("small", {}, memberStatus(one))),
     );

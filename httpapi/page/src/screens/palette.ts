@@ -25,6 +25,8 @@ import { mineTitle } from "./mine.ts";
 import { t } from "../base/messages.ts";
 import type { Entry } from "../base/types.ts";
 
+const texts = TEXTS("palette");
+
 const words = TEXTS("selectionBar");
 
 interface Command {
@@ -51,7 +53,7 @@ export function commandDialog(label: string, commands: Command[], other?: (text:
     found = [...commands.filter((c) => c.text.toLowerCase().includes(text)), ...(more ? [more] : [])].slice(0, 12);
     active = Math.min(active, Math.max(0, found.length - 1));
     list.replaceChildren(...found.map((c, i) => h("li", { role: "option", id: `command${i}`, "aria-selected": i === active ? "true" : "false", onclick: () => run(c) }, c.text, c.hint ? h("kbd", {}, c.hint) : undefined)));
-    if (!found.length) list.replaceChildren(h("li", { role: "option", "aria-disabled": "true" }, t.noCommand));
+    if (!found.length) list.replaceChildren(h("li", { role: "option", "aria-disabled": "true" }, texts.noCommand));
     setProp(input, "aria-activedescendant", found.length ? `command${active}` : undefined);
   };
   input.addEventListener("input", () => ((active = 0), draw()));
@@ -80,7 +82,7 @@ export function chooseList(todos: Entry[]): void {
   };
   const newList = (text: string): Command | undefined =>
     findList(text) ? undefined : { text: `${t.newList}: ${text}`, run: () => move(text) };
-  commandDialog(t.setList, listCommands(move), newList);
+  commandDialog(texts.setList, listCommands(move), newList);
 }
 
 export const chooseAssignee = (todos: Entry[]) => void import("./selection_actions.ts").then((m) => m.chooseAssignee(todos), toast);
@@ -100,8 +102,8 @@ export function palette(): void {
   const entryCommands: Command[] = todos.length
     ? [
         { text: t.Done, hint: isSelecting() ? undefined : "space", run: () => toggleDone(todos) },
-        { text: t.setWhen, hint: "t", run: () => rescheduleByKeys(todos) },
-        { text: t.setList, hint: "m", run: () => chooseList(todos) },
+        { text: texts.setWhen, hint: "t", run: () => rescheduleByKeys(todos) },
+        { text: texts.setList, hint: "m", run: () => chooseList(todos) },
         ...(signedInAs() ? [{ text: words.assign, hint: "@", run: () => chooseAssignee(todos) }] : []),
         { text: words.section, run: () => chooseSection(todos) },
         { text: t.Delete, hint: TEXTS("keyHelp").deleteKey, run: () => remove(todos) },
@@ -111,7 +113,7 @@ export function palette(): void {
   commandDialog(t.palette, [
     ...entryCommands,
     ...(view === "list" && lists().has(list) ? [{ text: `${t.editList}: ${listTitle(list)}`, run: () => listDialog(list) }] : []),
-    ...(view === "list" && lists().has(list) ? [{ text: (muted().has(list) ? t.unmute : t.mute)(listTitle(list)), run: () => mute(list, !muted().has(list)) }] : []),
+    ...(view === "list" && lists().has(list) ? [{ text: (muted().has(list) ? texts.unmute : texts.mute)(listTitle(list)), run: () => mute(list, !muted().has(list)) }] : []),
     ...(view === "list" && lists().has(list) && signedInAs() ? [{ text: words.share(listTitle(list)), run: () => shareList(list) }] : []),
     { text: t.newList, run: () => listDialog() },
     { text: t.Today, hint: "g t", run: () => navigate("/") },
@@ -124,10 +126,10 @@ export function palette(): void {
     ...offeredScreens().map(({ path, text }) => ({ text, run: () => navigate(path) })),
     { text: t.Undo, hint: todos.length ? "u" : undefined, run: undoLast },
     ...(pushEnabled() || !globalThis.Notification ? [] : [{ text: t.remindHere, run: () => void allowAndTell() }]),
-    { text: t.print, run: () => print() },
+    { text: texts.print, run: () => print() },
     { text: t.help, hint: "?", run: help },
     ...(signedInAs() ? [{ text: t.signOut(signedInAs()), run: signOut }] : []),
-    ...themes.map((name) => ({ text: `${t.theme}: ${t.themes[name as keyof typeof t.themes]}`, run: () => theme.set(name) })),
+    ...themes.map((name) => ({ text: `${t.theme}: ${texts.themes[name as keyof typeof texts.themes]}`, run: () => theme.set(name) })),
   ], (text) => (route().view === "search" ? undefined : { text: `${t.Search}: ${text}`, run: () => navigate("/search?q=" + encodeURIComponent(text)) }));
 }
 

@@ -77,7 +77,7 @@ export function screen(): ScreenSpec {
   renderKeyed(steps, ownAuthority, () => [t.iphone, t.android].map((system) => stepsFor(system, ownAuthority())));
   return settingsScreen(
     "phone",
-    t.title,
+    TEXTS("screens").phone,
     page,
     appSection(),
     steps,

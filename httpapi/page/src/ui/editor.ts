@@ -38,10 +38,12 @@ function fitHeight(field: HTMLElement): void {
 /** leaveField moves the focus from a field to the part around it. Shortcuts work there, and Tab goes on from there. */
 export const leaveField = (field: HTMLElement): void => field.closest<HTMLElement>('[tabindex="-1"]')?.focus();
 
-/** watchName returns a function that reports whether a list has been renamed since. That replaces all its fields. */
-function watchName(list: string): () => boolean {
+/** watchName returns a function that reports whether a to-do's list has been renamed since. That replaces all its fields. */
+function watchName(entry: () => Entry): () => boolean {
+  const { list } = entry();
   const id = untrack(storedLists).get(list)?.id;
-  return () => Boolean(id) && [...untrack(storedLists).values()].some((l) => l.id === id && l.name !== list);
+  const hasNewName = (): boolean => [...untrack(storedLists).values()].some((l) => l.id === id && l.name !== list);
+  return () => Boolean(id) && entry().list === list && hasNewName(); // the to-do may have left that list
 }
 
 /** passFocusOn gives the focus and the selection of a field to the field that is about to replace it. */
@@ -64,7 +66,7 @@ export function editor(entry: () => Entry, p: Property): [field: HTMLElement, pr
   const now = (): Entry => untrack(entry);
   const savesEarly = (): boolean => !p.mustBeFinished?.(now());
   const key = draftKey(name, now());
-  const isListRenamed = watchName(now().list);
+  const isListRenamed = watchName(now);
   const problem = signal("");
   let base: Entry | undefined; // set while there is a draft; conflicts are detected against it
   let saving = false;

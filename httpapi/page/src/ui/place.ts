@@ -29,6 +29,12 @@ export function notePlace(row: HTMLElement): void {
   left = { key: row.dataset.key, above: all.slice(0, at).reverse(), below: all.slice(at + 1) };
 }
 
+/** carryPlace follows a to-do whose row key has changed. The arrows still go on from the noted place. */
+export function carryPlace(from: string, to: string): void {
+  if (left?.key === from) left.key = to;
+  if (focusedKey() === from) focusedKey.set(to);
+}
+
 /** formerNeighbour returns the nearest to-do that stood beside the last focused row. by is the side to prefer. */
 function formerNeighbour(by: 1 | -1): Entry | undefined {
   if (left?.key !== focusedKey()) return undefined;

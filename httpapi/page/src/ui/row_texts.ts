@@ -10,6 +10,7 @@ import { assigneeOf } from "../data/people.ts";
 import { signedInAs } from "../data/session.ts";
 import { addedRemotely, keyOf } from "../data/store.ts";
 import { needDoneSubtasks } from "../data/subtasks.ts";
+import { newsMarks } from "../data/unseen.ts";
 
 /** whenText is "Friday 15:30". With onlyTime it leaves out the day, which a heading names. */
 export function whenText(e: Entry, onlyTime: boolean): string {
@@ -51,7 +52,9 @@ function addedNearlyAll({ list, added_by: by }: Entry): boolean {
 
 /** addedText says who else added a to-do, for one minute. In its own list it is ten, unless nearly all rows would say so. */
 export function addedText(e: Entry, inItsList: boolean): string {
-  const isNew = addedRemotely().has(keyOf(e.list, e.id));
+  const key = keyOf(e.list, e.id);
+  if (newsMarks().has(key)) return ""; // the mark says "from Ann"
+  const isNew = addedRemotely().has(key);
   if (!signedInAs()) return isNew ? t.addedElsewhere : ""; // it may have been anybody
   if (!e.added_by || e.added_by === signedInAs()) return "";
   const shows = isNew || (inItsList && now() - Date.parse(e.created ?? "") < addedShows && !addedNearlyAll(e));
