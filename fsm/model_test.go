@@ -9,6 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"todod/deploy/need"
 	"todod/deploy/testseed"
 	"todod/fsm/todo"
 )
@@ -184,7 +185,8 @@ func (m *model) restored(saved *model) *model {
 // Two nodes apply the same random commands. The direct node gets each in its own log entry and never flushes. The other
 // gets them in batches, flushes, crashes, takes snapshots and receives replicas. Both restore its backups. Each result
 // and all reads must agree with a simple model, and both nodes must end with equal hashes.
-func TestModel(t *testing.T) {
+func TestModel_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	dir := t.TempDir()
 	testseed.Check(t, func(t *rapid.T) {
 		direct, batched := rapidPair(t, dir)

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"todod/deploy/need"
 	"todod/deploy/testseed"
 	"todod/fsm/todo"
 )
@@ -56,7 +57,8 @@ func (g *randomLog) watchMove(ops []todo.Op) (check func(Result)) {
 
 // A reminder waits for delivery while its to-do moves, and other to-dos and lists are deleted. After each random step,
 // the reminder must name the to-do's current place.
-func TestWaitingReminderOutlastsRandomMoves(t *testing.T) {
+func TestWaitingReminderOutlastsRandomMoves_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	actions := []string{"move", "move", "undo", "erase", "purge", "delete list", "purge list", "sweep"}
 	for _, seed := range testseed.Cases(t, 100) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {

@@ -7,6 +7,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"todod/deploy/need"
 )
 
 // Nodes that cannot create a cluster log each reason once.
@@ -37,7 +39,8 @@ func TestBootstrapLogsEachObstacleOnce(t *testing.T) {
 }
 
 // An unreachable member is reported as down. The log shows the address that was tried and the error.
-func TestUnreachableMemberIsLogged(t *testing.T) {
+func TestUnreachableMemberIsLogged_Race_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
 		var log bytes.Buffer

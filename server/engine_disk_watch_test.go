@@ -45,7 +45,8 @@ func (d *diskSim) mustRead(id string, level Level) {
 }
 
 // A leader whose disk hangs exits after about 3 s, so that a node with a healthy disk can take over.
-func TestStalledLeaderExits(t *testing.T) {
+func TestStalledLeaderExits_Race_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	for _, size := range []int{3, 5} {
 		t.Run(fmt.Sprint(size), func(t *testing.T) {
 			withDisks(t, size, func(d *diskSim) {

@@ -81,7 +81,8 @@ func TestSuspicionsDoNotAddUp(t *testing.T) {
 }
 
 // A short silence of the leader causes no election. The silence that is tolerated grows with the latency.
-func TestShortSilenceKeepsTheLeader(t *testing.T) {
+func TestShortSilenceKeepsTheLeader_Race_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	for oneWay, silence := range map[time.Duration]time.Duration{
 		0:                     190 * time.Millisecond,
 		40 * time.Millisecond: 280 * time.Millisecond,

@@ -7,11 +7,13 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"todod/deploy/need"
 	"todod/fsm/todo"
 )
 
 // Batches whose answers together exceed the frame size between peers are answered, and the stream to the leader stays open.
-func TestLargeForwardRepliesKeepStreamOpen(t *testing.T) {
+func TestLargeForwardRepliesKeepStreamOpen_Race_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	const entries, batches = 200, 42 // 0.8 MB each, within the bounds of a command
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)

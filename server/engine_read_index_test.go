@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"todod/deploy/need"
 	"todod/deploy/testseed"
 	"todod/server/internal/tick"
 	"todod/server/nodeerr"
@@ -107,7 +108,8 @@ func (w *readChecker) freeze(id string, way int) {
 // The old leader is isolated during an election, in one or both directions, and returns while it has reads in progress. In
 // 200 elections no linearizable read at any node misses a write that was acknowledged before. Without the round that
 // confirms the leader this test fails.
-func TestReadsAcrossElections(t *testing.T) {
+func TestReadsAcrossElections_Race_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	for _, c := range []struct{ size, elections int }{{size: 3, elections: 130}, {size: 5, elections: 70}} {
 		t.Run(fmt.Sprint(c.size), func(t *testing.T) {
 			seed := testseed.Get(t)

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"todod/deploy/need"
 	"todod/server/datadir"
 	"todod/server/nodeerr"
 )
@@ -146,7 +147,8 @@ func (s *sim) failAppend(id string) {
 
 // The followers have stored an entry, but the leader n1 fails before its own sync. The next leader commits the entry,
 // so the write is applied once, and is never reported as not applied. n1 returns as an ordinary member.
-func TestLeaderLosesEntryThatWasSentAhead(t *testing.T) {
+func TestLeaderLosesEntryThatWasSentAhead_Race_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	failures := map[string]func(*sim, string){"power cut": (*sim).losePower}
 	if runtime.GOOS == "linux" { // breakFile needs /proc
 		failures["failed append"] = (*sim).failAppend

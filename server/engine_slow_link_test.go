@@ -170,7 +170,8 @@ func TestSlowFollowerCatchesUp_Slow(t *testing.T) {
 }
 
 // A link with a long round trip and much bandwidth is not held to the pace of a slow one.
-func TestDistantFollowerCatchesUp(t *testing.T) {
+func TestDistantFollowerCatchesUp_Race_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	withSlowSim(t, func(s *slowSim) {
 		s.slowDown(s.far, 20*megabit, 100*time.Millisecond)
 		s.attach(s.lead, 10*mib)
@@ -291,7 +292,8 @@ func TestUploadForwardedOverSlowLink_Slow(t *testing.T) {
 
 // A snapshot crosses a slow link without an election, although the other follower dies meanwhile. Its progress is
 // shown.
-func TestSnapshotOverSlowLink(t *testing.T) {
+func TestSnapshotOverSlowLink_Race_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	withSlowSim(t, func(s *slowSim) {
 		s.crash(s.far)
 		s.attach(s.lead, 3*mib)

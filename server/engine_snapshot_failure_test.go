@@ -13,12 +13,14 @@ import (
 	"testing/synctest"
 	"time"
 
+	"todod/deploy/need"
 	"todod/server/events"
 	"todod/server/nodeerr"
 )
 
 // The link to a follower breaks in the middle of each snapshot. Every node names that problem until a snapshot arrives whole.
-func TestFailingSnapshotsAreAProblem(t *testing.T) {
+func TestFailingSnapshotsAreAProblem_Race_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
 		var flaky atomic.Bool

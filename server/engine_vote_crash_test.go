@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"todod/deploy/need"
 	"todod/server/datadir"
 	"todod/server/raftlog"
 )
@@ -17,7 +18,8 @@ import (
 // Raft stores a vote in several writes, so a crash between them could pair the new term with the candidate of an older
 // vote. Here n3 crashes after each of these writes, and its older vote was for n2. n2 lacks three acknowledged writes,
 // and asks n3 for its vote in the new term. It must not win.
-func TestHalfWrittenVote(t *testing.T) {
+func TestHalfWrittenVote_Race_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	const olderRelease = "an older release stored only the term"
 	for _, crashStep := range []string{
 		olderRelease,

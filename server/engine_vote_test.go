@@ -34,7 +34,8 @@ func TestLeaderCrashesDuringPromotion_Slow(t *testing.T) {
 // A node gets its vote only once it has the log, which holds the TLS keys of the members. n2 joins before n3, but
 // pauses until n3 is a voter. It then answers pings before the leader sends it the log again. As a voter without the
 // log it would not know the key of n3, and the two could not elect a leader.
-func TestNewVoterKnowsAllMembers(t *testing.T) {
+func TestNewVoterKnowsAllMembers_Race_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	for _, extraPause := range []time.Duration{0, 30 * time.Millisecond, 300 * time.Millisecond, 3 * time.Second} {
 		synctest.Test(t, func(t *testing.T) {
 			s, accepted, resume := newSim(t), make(chan struct{}), make(chan struct{})

@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"todod/deploy/need"
 	"todod/server/peer"
 )
 
@@ -92,7 +93,8 @@ func TestDistantMembersReportARemoval(t *testing.T) {
 
 // n3 is replaced while n5 is away, so n5 has to ask distant members about the new key. It admits the replacement unless
 // that was removed in turn, even though the reports of the removal come late.
-func TestDistantMembersJudgeAReplacement(t *testing.T) {
+func TestDistantMembersJudgeAReplacement_Race_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	for _, isRemoved := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
 			s := startWithoutN5(t, 6)
@@ -141,7 +143,8 @@ func TestDistantOriginalKeepsItsAddress(t *testing.T) {
 
 // Leadership transfers succeed under load on slow links. The request to start an election may need a new connection.
 // Writes stay paused meanwhile, or the chosen node would fall behind and lose.
-func TestDistantTransferUnderWrites(t *testing.T) {
+func TestDistantTransferUnderWrites_Race_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	for _, millis := range []time.Duration{100, 120, 140} {
 		withCluster(t, 3, func(t *testing.T, s *sim) {
 			trip := millis * time.Millisecond

@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"todod/deploy/need"
 	"todod/fsm"
 	"todod/fsm/todo"
 	"todod/server/nodeerr"
@@ -74,7 +75,8 @@ func (story growth) needsRecovery() bool {
 
 // The founder is rolled back to a copy from the time when it was the sole voter, so the copy can elect itself. It must
 // not serve as a second cluster.
-func TestOldFounderIsNoSecondCluster(t *testing.T) {
+func TestOldFounderIsNoSecondCluster_Race_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	for name, story := range map[string]growth{
 		"alone, and then three": {
 			finalSize: 3, sizeAtCopy: 1, writesBeforeRollback: 1, hasAccounts: true,

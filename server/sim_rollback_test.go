@@ -105,7 +105,8 @@ func TestRollbacks_Slow(t *testing.T) {
 
 // An early copy of a member's folder is started, and the leader dies. The copy must not help a lagging member to win,
 // which would lose acknowledged writes.
-func TestRolledBackMachineDoesNotVote(t *testing.T) {
+func TestRolledBackMachineDoesNotVote_Race_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	for name, story := range map[string]rollback{
 		"the image from before the join": {
 			copyStage: stageUnused, rejoinToken: "replace", withholdLogFrom: "join: accepted",

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"todod/deploy/need"
 	"todod/server/events"
 )
 
@@ -49,7 +50,8 @@ func (s *sim) wantPromptEvents(streams []*stream, within time.Duration) {
 	}
 }
 
-func TestEventsArePromptAtFollowers(t *testing.T) {
+func TestEventsArePromptAtFollowers_Race_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	for _, size := range []int{2, 3, 5} {
 		for _, delay := range []time.Duration{0, 3 * time.Millisecond} {
 			t.Run(fmt.Sprintf("%d voters, %s apart", size, delay), func(t *testing.T) {
@@ -92,7 +94,8 @@ func TestEventsArePromptAfterAFailover(t *testing.T) {
 
 // One follower of five voters has the entry at once, but the commit needs one of three slow disks. The event must reach
 // the fast follower's stream within about a quarter of the slow flush after the answer.
-func TestEventsArePromptAfterASlowCommit(t *testing.T) {
+func TestEventsArePromptAfterASlowCommit_Race_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	for _, flush := range []time.Duration{10 * time.Millisecond, 40 * time.Millisecond, 120 * time.Millisecond} {
 		t.Run(flush.String(), func(t *testing.T) {
 			withCluster(t, 5, func(t *testing.T, s *sim) {

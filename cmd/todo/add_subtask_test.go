@@ -3,9 +3,12 @@ package main
 import (
 	"strings"
 	"testing"
+
+	"todod/deploy/need"
 )
 
-func TestSubtaskNeedsItsParentsList(t *testing.T) {
+func TestSubtaskNeedsItsParentsList_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	h := newHousehold(t, "add work report")
 	const advice = "--parent needs the parent's list"
 	for _, line := range []string{"add figures", "add check the figures", "add -l wrok figures", "TODO_LIST=wrok add figures"} {

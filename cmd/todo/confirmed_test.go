@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"todod/deploy/need"
 )
 
 // yesAfter answers a question with yes, after another terminal has run a line.
@@ -37,7 +39,8 @@ func TestOnlyWhatWasConfirmedChanges(t *testing.T) {
 }
 
 // The batch after a question has the same effect as the node's bulk change.
-func TestConfirmedChangeEqualsBulkChange(t *testing.T) {
+func TestConfirmedChangeEqualsBulkChange_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	h := newHousehold(t, "add work anchor", "add home bins every monday #a #b", "add home lid #a --parent 1",
 		"add home dentist friday 9am #a --remind 1h,2131-03-08T08:00:00Z", "add home attic #a", "add home van #a --parent 4",
 		"add home rent every month on the 15th", "edit home 2 --done", "add home bags --parent 1")

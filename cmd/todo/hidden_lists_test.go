@@ -12,6 +12,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"todod/deploy/need"
 )
 
 // wantProcess runs a line of sh with the real todo and without a terminal, and checks its exit code and its output.
@@ -26,7 +28,8 @@ func (h *household) wantProcess(line string, code int, pattern string) {
 }
 
 // Ann shares the list app with Eve, who names it without its owner.
-func TestShortNameOfASharedListOfValues(t *testing.T) {
+func TestShortNameOfASharedListOfValues_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	ann := newHousehold(t)
 	eve := ann.invite("ann", "eve")
 	ann.script("put app mode fast", "share app eve")

@@ -18,6 +18,7 @@ import (
 	"github.com/creack/pty"
 
 	"todod/cmd/localnode"
+	"todod/deploy/need"
 )
 
 var enter = []string{""}
@@ -123,7 +124,8 @@ func TestOfferComesAtOnceIfAllAddressesRefuse(t *testing.T) {
 }
 
 // Traefik answers 404 while the node's container restarts. That is neither a missing to-do nor a refusal of the line.
-func TestProxy404IsAnUnreachableNode(t *testing.T) {
+func TestProxy404IsAnUnreachableNode_Race_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	h := newHousehold(t, "add home milk")
 	l := h.throughLink()
 	var refusals atomic.Int32

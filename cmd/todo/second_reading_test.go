@@ -6,9 +6,12 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+
+	"todod/deploy/need"
 )
 
-func TestQuestionOffersEachReading(t *testing.T) {
+func TestQuestionOffersEachReading_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	h := newHousehold(t, "add home report streetlight", "add home call dentist", "add home --literal 2 month review", "add home fix garden gate",
 		"add home milk", "add home --literal Black Friday", "add home work report draft", "add home review",
 		"add work write report", "add work oat milk", "add work --literal Monday standup", "add work --literal review PR 12", "add garden mow")

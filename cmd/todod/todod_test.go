@@ -8,10 +8,17 @@ import (
 	"testing/fstest"
 
 	"todod/cmd/internal/clitest"
+	"todod/deploy/need"
 	"todod/httpapi/api"
 )
 
 func TestSessions(t *testing.T) { clitest.Run(t, "testdata") }
+
+// The demo writes as fast as it can.
+func TestDemoSessions_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
+	clitest.Run(t, "testdata/slow")
+}
 
 func TestBenchUsage(t *testing.T) {
 	for _, args := range [][]string{

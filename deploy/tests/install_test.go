@@ -72,7 +72,8 @@ func TestMakeInstall_Slow(t *testing.T) {
 }
 
 // The manual's program builds outside the checkout, with the manual's go.mod and no other module.
-func TestGoClientOutsideCheckout(t *testing.T) {
+func TestGoClientOutsideCheckout_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	page, err1 := os.ReadFile("../../httpapi/README.md")
 	top, err2 := filepath.Abs("../..")
 	dir := filepath.Join(t.TempDir(), "hello")

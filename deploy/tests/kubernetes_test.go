@@ -15,6 +15,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"todod/cmd/localnode"
+	"todod/deploy/need"
 )
 
 // object holds the fields of a Kubernetes object that the tests use.
@@ -45,7 +46,8 @@ type object struct {
 }
 
 // Three nodes with the environment of the pods and the image create one cluster.
-func TestKubernetesRuns(t *testing.T) {
+func TestKubernetesRuns_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	f, err := os.Open("../kubernetes.yaml")
 	if err != nil {
 		t.Fatal(err)

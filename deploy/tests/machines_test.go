@@ -64,9 +64,10 @@ func machines(t *testing.T, dir string) (here func(string) string) {
 // operatorPages are the pages of the manual whose examples need several machines. Each continues with the cluster of the one before.
 var operatorPages = []string{"monitoring.md", "settings.md", "backups.md", "upgrades.md", "members.md", "addresses.md", "troubleshooting.md"}
 
-// TestOperationsReadme runs the commands of operatorPages in one shell on a three-node cluster. ssh and the machines are
+// TestOperationsReadme_Slow runs the commands of operatorPages in one shell on a three-node cluster. ssh and the machines are
 // simulated, but the programs are real. HTML comments in the pages inject the failures between steps.
-func TestOperationsReadme(t *testing.T) {
+func TestOperationsReadme_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	needCurl(t)
 	if runtime.GOOS != "linux" {
 		need.Skip(t, need.Linux())

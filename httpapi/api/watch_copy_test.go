@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"todod/deploy/need"
 	"todod/deploy/testseed"
 	"todod/httpapi/api"
 )
@@ -84,7 +85,8 @@ func (c *changer) change() (name string, err error) {
 }
 
 // The copy of ExampleClient_WatchKeys equals the list after each few random changes.
-func TestWatchersCopyEqualsTheList(t *testing.T) {
+func TestWatchersCopyEqualsTheList_Race_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	client, stop := connect()
 	defer stop()
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)

@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"todod/deploy/need"
 	"todod/fsm"
 	"todod/server"
 )
@@ -78,7 +79,8 @@ func TestNameOutsideAnOlderCASpoilsNoOther(t *testing.T) {
 }
 
 // Three nodes share a public name, from its first certificate to the theft of a disk.
-func TestOrdersOfACluster(t *testing.T) {
+func TestOrdersOfACluster_Race_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	const name = "todo.example.org"
 	ctx, n, pebble := t.Context(), startNode(t), newACMEServer(t, 90*24*time.Hour)
 	pebble.start()

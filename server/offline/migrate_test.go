@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"todod/deploy/need"
 	"todod/server/nodeerr"
 )
 
@@ -39,7 +40,8 @@ func wantFiles(t *testing.T, dir string, files map[string][]byte) {
 
 // The migration of a folder of format 0 is interrupted at each step in turn, and run again. The result has both writes,
 // of which one was only in the old log, and the same cluster and epoch. The old files are kept unchanged.
-func TestInterruptedMigrationResumes(t *testing.T) {
+func TestInterruptedMigrationResumes_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	for stopAt := 1; ; stopAt++ {
 		data, files := oldFolder(t)
 		before, err := Verify(data, "")

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"todod/deploy/need"
 	"todod/fsm"
 )
 
@@ -155,7 +156,8 @@ func TestDeliveriesAreLimited(t *testing.T) {
 }
 
 // A delivery that finishes while the outbox is being read is not started again.
-func TestDeliveredMessageIsNotResent(t *testing.T) {
+func TestDeliveredMessageIsNotResent_Race_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	const messages = 500
 	inCluster(t, func(c *cluster) {
 		var sent atomic.Int64

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"todod/deploy/need"
 	"todod/fsm"
 	"todod/fsm/todo"
 )
@@ -70,7 +71,8 @@ func TestDailySummary(t *testing.T) {
 }
 
 // In 2000, the clocks of Berlin went from 2:00 to 3:00 on 26 March.
-func TestSummaryWithoutAccountsWhenClocksChange(t *testing.T) {
+func TestSummaryWithoutAccountsWhenClocksChange_Race_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	inCluster(t, func(c *cluster) {
 		c.skew.Store(int64(time.Until(time.Date(2000, 3, 24, 0, 0, 0, 0, time.UTC)))) // so day 03 of the attempts is 26 March
 		time.Sleep(12 * time.Hour)

@@ -10,11 +10,13 @@ import (
 	"testing"
 	"time"
 
+	"todod/deploy/need"
 	"todod/httpapi/format"
 )
 
 // A monthly series on the 29th, 30th or 31st returns to its day, also if the file was written in a shorter month.
-func TestImportedSeriesReturnsToItsDay(t *testing.T) {
+func TestImportedSeriesReturnsToItsDay_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	for day := 29; day <= 31; day++ {
 		r, began := Repeat{N: 1, Unit: "month", Day: day}, fmt.Sprint("2026-12-", day)
 		for months := range 25 {

@@ -236,7 +236,8 @@ func (p *accounts) searchSecrets() {
 }
 
 // A backup brings people and their passwords to a new cluster on an empty machine, without any key.
-func TestE2ERestoreWithAccounts(t *testing.T) {
+func TestE2ERestoreWithAccounts_Race_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	p := &accounts{newGroup(t, 1), map[string]string{}, map[string]string{}}
 	n := p.nodes[0]
 	n.add("home", "Milk")

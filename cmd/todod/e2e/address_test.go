@@ -3,10 +3,13 @@ package e2e_test
 import (
 	"syscall"
 	"testing"
+
+	"todod/deploy/need"
 )
 
 // All nodes stop and return: two at each other's addresses, the third at new ones. They find each other.
-func TestE2ENodesChangeAddresses(t *testing.T) {
+func TestE2ENodesChangeAddresses_Race_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	g := newGroup(t, 3)
 	a, b, c := g.nodes[0], g.nodes[1], g.nodes[2]
 	a.add("bob", "before")

@@ -6,10 +6,13 @@ import (
 	"path/filepath"
 	"regexp"
 	"testing"
+
+	"todod/deploy/need"
 )
 
 // A container once ran setup, and then gets another name. The command in its warning makes links follow the flag again.
-func TestE2EStoredNameHidesTheAdvertisedOne(t *testing.T) {
+func TestE2EStoredNameHidesTheAdvertisedOne_Race_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	for _, setup := range []string{"todod setup --proxy 10.77.0.9 old.test", "todod setup old.test"} {
 		m := newMachines(t, 1, "10.77.0")[0]
 		restart := func(env ...string) {

@@ -10,13 +10,15 @@ import (
 	"strings"
 	"testing"
 
+	"todod/deploy/need"
 	"todod/httpapi/api"
 )
 
 // Three nodes serve two simulated days. Each day must use every route, parameter, body field and enum value, so an untested
 // addition to the API fails the test. The leader is killed early on the second day. In the end, all three nodes must hold the same
 // data, including every acknowledged write.
-func TestE2EAPICoverage(t *testing.T) {
+func TestE2EAPICoverage_Race_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	skipInShortRace(t)
 	g := newGroup(t, 3)
 	w := newWalk(g)

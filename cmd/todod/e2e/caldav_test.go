@@ -193,7 +193,8 @@ func davTodo(uid, title string) string {
 }
 
 // Sync tokens and ETags work on every node, across a failover and a restore. A node without a majority answers 503.
-func TestE2ECalDAVAcrossNodes(t *testing.T) {
+func TestE2ECalDAVAcrossNodes_Race_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	t.Parallel()
 	skipInShortRace(t)
 	const kind, calendar = "Content-Type", "text/calendar"

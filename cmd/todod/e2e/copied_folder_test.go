@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"todod/cmd/localnode"
+	"todod/deploy/need"
 )
 
 // checkVoter checks that every running node sees n as a voter, or not, according to want.
@@ -58,7 +59,8 @@ func (g *group) waitSeenCaughtUp(n *node) {
 
 // The cluster rejects a second process on a copy of a live folder, and a folder restored from an old copy. Either could vote
 // twice.
-func TestE2ECopiedFolder(t *testing.T) {
+func TestE2ECopiedFolder_Race_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	t.Parallel()
 	skipInShortRace(t)
 	g := newGroup(t, 3)

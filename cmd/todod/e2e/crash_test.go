@@ -1,9 +1,14 @@
 package e2e_test
 
-import "testing"
+import (
+	"testing"
+
+	"todod/deploy/need"
+)
 
 // Five nodes survive the loss of two. After a third is lost, they report errors.
-func TestE2EFiveNodes(t *testing.T) {
+func TestE2EFiveNodes_Race_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	t.Parallel()
 	skipInShortRace(t)
 	g := newGroup(t, 5)

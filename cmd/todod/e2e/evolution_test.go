@@ -10,7 +10,8 @@ import (
 )
 
 // evolution-data-server signs in as Eve. It lists, completes, edits, deletes and creates to-dos in Ann's shared list.
-func TestE2ECalDAVEvolution(t *testing.T) {
+func TestE2ECalDAVEvolution_Race_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	t.Parallel()
 	skipInShortRace(t)
 	need.Programs(t, "dbus-run-session", "/usr/libexec/evolution-calendar-factory")

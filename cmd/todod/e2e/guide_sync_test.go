@@ -147,7 +147,8 @@ func (s *ticketSync) remember(a response) {
 }
 
 // The guide's sync runs at three nodes, and once while the leader dies. It brings back deleted tickets, and keeps all other work.
-func TestE2EGuideSyncKeepsPeoplesWork(t *testing.T) {
+func TestE2EGuideSyncKeepsPeoplesWork_Race_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	need.Programs(t, "bash", "curl", "jq")
 	t.Parallel()
 	g, s := newGroup(t, 3), newTicketSync(t)

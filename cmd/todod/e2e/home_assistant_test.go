@@ -20,7 +20,8 @@ func comingMonday() func(days int) string {
 
 // Home Assistant's calls work with the token that assistants.md makes for a shared list. It can edit a repeat and then
 // tick it, with or without a time.
-func TestE2EHomeAssistantCalls(t *testing.T) {
+func TestE2EHomeAssistantCalls_Race_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	t.Parallel()
 	need.Python(t, "caldav")
 	h := newSharedHome(t, newGroup(t, 1))

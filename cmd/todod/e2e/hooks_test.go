@@ -77,7 +77,8 @@ func (c *changeReceiver) await(t *testing.T, what string, done func() bool) {
 }
 
 // Eve's receiver is down while Ann writes, withdraws one list, and the leader dies. The next leader sends the rest in order.
-func TestE2EChangesThroughAFailover(t *testing.T) {
+func TestE2EChangesThroughAFailover_Race_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	t.Parallel()
 	skipInShortRace(t)
 	p := &accounts{startGroup(t, 3, func(n *node) { n.Args = append(n.Args, "--private-targets", "--log-level", "debug") }), map[string]string{}, map[string]string{}}

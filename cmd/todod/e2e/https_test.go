@@ -56,7 +56,8 @@ func fetch(url string, header ...string) (int, string, error) {
 }
 
 // Each address of a node accepts only the intended protocols and clients.
-func TestE2EAddresses(t *testing.T) {
+func TestE2EAddresses_Race_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	public, open, behind := nonLoopbackAddr(t), nonLoopbackAddr(t), nonLoopbackAddr(t)
 	n := newNode(t, "n1", "--https", public)
 	n.start()

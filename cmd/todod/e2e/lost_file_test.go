@@ -12,11 +12,13 @@ import (
 	"strings"
 	"testing"
 
+	"todod/deploy/need"
 	"todod/httpapi/api"
 )
 
 // A bit of a photo flips in the replica of a sole node, whose log no longer has it. That costs the photo and nothing else.
-func TestE2ERecoverWithADamagedAttachment(t *testing.T) {
+func TestE2ERecoverWithADamagedAttachment_Race_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	skipInShortRace(t)
 	n := newGroup(t, 1).nodes[0]
 	random := rand.New(rand.NewPCG(1, 2))

@@ -53,7 +53,8 @@ func TestE2EMCP_Slow(t *testing.T) {
 }
 
 // TODO_TOKEN replaces the saved login, except for login and logout. A wrong one fails at once, and is not printed.
-func TestE2ETokenInEnvironment(t *testing.T) {
+func TestE2ETokenInEnvironment_Race_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	t.Parallel()
 	p, n := withTokens(t)
 	home, some := t.TempDir(), p.secrets["some"]

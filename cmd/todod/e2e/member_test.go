@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"todod/deploy/need"
 )
 
 func TestE2EJoinByCommand(t *testing.T) {
@@ -93,7 +95,8 @@ func TestE2EJoinByToken(t *testing.T) {
 	}
 }
 
-func TestE2EBootstrapExpect(t *testing.T) {
+func TestE2EBootstrapExpect_Race_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	g := &group{t: t}
 	for i := range 3 {
 		g.nodes = append(g.nodes, newNode(t, fmt.Sprintf("n%d", i+1)))
@@ -158,7 +161,8 @@ func TestE2EBootstrapExpect(t *testing.T) {
 }
 
 // A node with a wiped folder has forgotten its vote, so it must not rejoin under its old name.
-func TestE2EWipedFolder(t *testing.T) {
+func TestE2EWipedFolder_Race_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	skipInShortRace(t)
 	g := newGroup(t, 3)
 	g.nodes[0].add("bob", "before")
@@ -201,7 +205,8 @@ func TestE2EOneFolderTwoProcesses(t *testing.T) {
 }
 
 // A node of another cluster reuses a member's address. Neither cluster may accept the other's log.
-func TestE2EForeignNodeAtAMembersAddress(t *testing.T) {
+func TestE2EForeignNodeAtAMembersAddress_Race_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	skipInShortRace(t)
 	ours := newGroup(t, 3)
 	gone := ours.others(ours.leader())[0]

@@ -12,12 +12,14 @@ import (
 	"testing"
 	"time"
 
+	"todod/deploy/need"
 	"todod/httpapi/api"
 )
 
 // The leader dies while it sends a notice, and before a snooze ends. The next one sends the notice again with its ID, and rings
 // the snooze once.
-func TestE2ENoticeAndSnoozeThroughAFailover(t *testing.T) {
+func TestE2ENoticeAndSnoozeThroughAFailover_Race_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	t.Parallel()
 	skipInShortRace(t)
 	p := &accounts{startGroup(t, 3, func(n *node) { n.Args = append(n.Args, "--private-targets") }), map[string]string{}, map[string]string{}}

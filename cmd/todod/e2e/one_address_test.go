@@ -224,7 +224,8 @@ func wantStaleReadsAfter503(proxy, survivor, victim *machine, trust string) {
 }
 
 // A cluster grows from a voter with a copy to three voters. Then a new node replaces the first at its address.
-func TestE2EClusterGrowsAndKeepsItsAddress(t *testing.T) {
+func TestE2EClusterGrowsAndKeepsItsAddress_Race_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	t.Parallel()
 	m := newMachines(t, 3, "10.77.0")
 	for i := range m {

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"todod/deploy/need"
 	"todod/httpapi/api"
 )
 
@@ -31,7 +32,8 @@ func wantSaid(t *testing.T, said string, parts ...string) {
 }
 
 // The audit log names who made a join token and who removed a node. The removals say what has ended, and ask nothing.
-func TestE2ENodesInTheAuditLog(t *testing.T) {
+func TestE2ENodesInTheAuditLog_Race_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	t.Parallel()
 	g := newGroup(t, 3)
 	leader := g.leader()

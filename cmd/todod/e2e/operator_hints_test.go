@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"todod/deploy/need"
 )
 
 func TestE2EFullNameLeadsToDisplayName(t *testing.T) {
@@ -19,7 +21,8 @@ func TestE2EFullNameLeadsToDisplayName(t *testing.T) {
 	}
 }
 
-func TestE2EShrinkingToTwoVotersWarns(t *testing.T) {
+func TestE2EShrinkingToTwoVotersWarns_Race_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	t.Parallel()
 	for line, on := range map[string]int{"todod leave": 2, "todod remove n3": 0} {
 		t.Run(strings.Fields(line)[1], func(t *testing.T) {

@@ -8,11 +8,14 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+
+	"todod/deploy/need"
 )
 
 // Each new leader calls the monitor. A monitor that hangs delays no write and no election, and its URL is in no log or backup.
 // TestBeatsComeFromALeaderWithAMajority in package server covers the minutes in between.
-func TestE2EHeartbeat(t *testing.T) {
+func TestE2EHeartbeat_Race_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	t.Parallel()
 	const secret = "5f1c9e-monitor-key"
 	const path = "/ping/" + secret + "?status=up&msg=a%20b"

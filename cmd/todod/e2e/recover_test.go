@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"todod/deploy/need"
 	"todod/httpapi/api"
 )
 
@@ -37,7 +38,8 @@ func (n *node) recoverInfo() (s recoverInfo) {
 
 // All nodes die, and two of the three are given up. The best survivor becomes a one-node cluster. The other two return as a
 // majority of the old cluster and refuse writes. Finally they join it.
-func TestE2ERecover(t *testing.T) {
+func TestE2ERecover_Race_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	skipInShortRace(t)
 	g := newGroup(t, 3)
 	l := startLoad(t, g.nodes, 6)

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"todod/deploy/need"
 	"todod/httpapi/api"
 )
 
@@ -92,7 +93,8 @@ func (g *group) firedAlarms() map[string][]time.Time {
 
 // An alarm fires once, and any redelivery to a webhook has the same ID. This holds if the leader dies before the alarm or
 // during delivery, and if all nodes were down at the due time.
-func TestE2ERemindersThroughFailovers(t *testing.T) {
+func TestE2ERemindersThroughFailovers_Race_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	g := startGroup(t, 3, func(n *node) { n.Args = append(n.Args, "--private-targets") })
 	h := newWebhook(t)
 	if a, err := g.nodes[1].request(t.Context(), "POST", "/v1/reminders/targets", `{"kind":"webhook","address":"`+h.URL+`"}`); err != nil || a.status != 200 {

@@ -6,11 +6,14 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"todod/deploy/need"
 )
 
 // A node cannot replace its damaged replica, because its disk is full. status and members describe the cluster and
 // name that problem, whichever address comes first.
-func TestE2EStatusWhileARepairFails(t *testing.T) {
+func TestE2EStatusWhileARepairFails_Race_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	t.Parallel()
 	disk := newSmallDisk(t, "32m")
 	g := startGroup(t, 3, func(n *node) {

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"todod/deploy/need"
 	"todod/httpapi/api"
 )
 
@@ -60,7 +61,8 @@ func (d *completers) record(w int, a response) {
 
 // A repeating entry is completed concurrently on all nodes, whose replicas may lag, while the leader is killed. Every completion
 // counts exactly once.
-func TestE2ECompleteRepeatingEntryExactlyOnce(t *testing.T) {
+func TestE2ECompleteRepeatingEntryExactlyOnce_Race_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	g := newGroup(t, 3)
 	body := `{"title":"Bins","date":"2090-01-01","repeat":"FREQ=DAILY;COUNT=900000"}`
 	waitFor(t, "the repeating entry to be added", func() error {

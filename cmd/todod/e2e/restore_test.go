@@ -7,11 +7,13 @@ import (
 	"strings"
 	"testing"
 
+	"todod/deploy/need"
 	"todod/httpapi/api"
 )
 
 // A restore into a new cluster brings back the lists, their order, the filters and the muted lists.
-func TestE2ERestoreIntoNewCluster(t *testing.T) {
+func TestE2ERestoreIntoNewCluster_Race_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	skipInShortRace(t)
 	g := newGroup(t, 1)
 	g.nodes[0].add("bob", "one")

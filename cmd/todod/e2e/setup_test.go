@@ -214,7 +214,8 @@ func TestE2ESetupAndJoin_Slow(t *testing.T) {
 }
 
 // A failed setup changes nothing and prints one sentence with the cause and the remedy.
-func TestE2ESetupErrorsAndProxy(t *testing.T) {
+func TestE2ESetupErrorsAndProxy_Race_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	m := newMachines(t, 1, "10.77.0")[0]
 	m.start("n1")
 	taken := m.command("todod serve --id other --data other --http :443 --raft 127.0.0.1:7455")

@@ -193,7 +193,8 @@ func TestE2EOldVoterLeavesTheSharedAddress_Slow(t *testing.T) {
 }
 
 // Two machines boot from copies of one card. Only the first may set up the shared address.
-func TestE2ECloneCannotShareTheAddress(t *testing.T) {
+func TestE2ECloneCannotShareTheAddress_Race_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	need.Programs(t, "keepalived")
 	t.Parallel()
 	m := newMachines(t, 2, "10.77.0")

@@ -14,12 +14,14 @@ import (
 	"time"
 
 	"todod/cmd/localnode"
+	"todod/deploy/need"
 	"todod/httpapi/api"
 )
 
 // All nodes are restarted in turn under load, as in an upgrade. The leader hands over on SIGTERM, and no call of the Go client
 // fails.
-func TestE2ERollingRestart(t *testing.T) {
+func TestE2ERollingRestart_Race_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	g := newGroup(t, 3)
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()

@@ -180,7 +180,8 @@ func (d *smallDisk) empty() {
 
 // The disks fill up one by one and are then emptied. Leadership moves to a node with space, and writes are refused when too few
 // nodes have any. Everything else keeps working, without restarts.
-func TestE2EFullDisks(t *testing.T) {
+func TestE2EFullDisks_Race_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	skipInShortRace(t)
 	disks := map[*node]*smallDisk{}
 	g := startGroup(t, 3, func(n *node) {
@@ -251,7 +252,8 @@ func TestE2EFullDisks(t *testing.T) {
 }
 
 // A follower with a full disk exits rather than write a partial entry. Once there is space, it restarts with its data intact.
-func TestE2EFollowerExitsOnFullDisk(t *testing.T) {
+func TestE2EFollowerExitsOnFullDisk_Race_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	skipInShortRace(t)
 	var disk *smallDisk
 	var small *node

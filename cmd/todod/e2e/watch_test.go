@@ -8,12 +8,14 @@ import (
 	"testing"
 	"time"
 
+	"todod/deploy/need"
 	"todod/httpapi/api"
 )
 
 // A client follows changes through the loss of its node and of the leader, until a restore. It receives each acknowledged change
 // exactly once and in order.
-func TestE2EWatchThroughFailovers(t *testing.T) {
+func TestE2EWatchThroughFailovers_Race_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	t.Parallel()
 	g := newGroup(t, 3)
 	client, err := api.NewClient([]string{g.nodes[0].HTTP, g.nodes[1].HTTP, g.nodes[2].HTTP}, api.Options{Patience: 30 * time.Second})

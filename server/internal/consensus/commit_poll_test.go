@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"todod/deploy/need"
 	"todod/fsm"
 )
 
@@ -76,7 +77,8 @@ func TestFollowerStopsAsking(t *testing.T) {
 // The leader n1 and the follower n2 lose the other three voters, so nothing commits. n2 has a watcher, so it asks n1
 // for the commit index of a new entry (a question). It must ask only a limited number of times, and not at all once n1
 // has stepped down.
-func TestMinorityWithWatchersIsQuiet(t *testing.T) {
+func TestMinorityWithWatchersIsQuiet_Race_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	withCluster(t, 5, func(t *testing.T, s *sim) {
 		stopWatching := s.node("n2").WatchCommits()
 		defer stopWatching()

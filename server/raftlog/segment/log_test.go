@@ -14,6 +14,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"todod/deploy/need"
 	"todod/deploy/testseed"
 	"todod/fsm"
 )
@@ -89,7 +90,8 @@ func TestLogMatchesModel(t *testing.T) {
 }
 
 // A power cut during a write leaves any of its sectors on the disk. All earlier writes survive, and the log stays writable.
-func TestPowerCutDuringWrite(t *testing.T) {
+func TestPowerCutDuringWrite_Race_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	r := testseed.Rand(t, 2)
 	for range 300 {
 		dir := t.TempDir()
