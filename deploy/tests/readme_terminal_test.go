@@ -20,7 +20,7 @@ import (
 // The programs ask questions only at a terminal, where a question would swallow the next pasted line.
 func TestFirstPagesAtATerminal(t *testing.T) {
 	needCurl(t)
-	for _, path := range []string{"README.md", "deploy/docs/first-steps.md"} {
+	for _, path := range []string{"README.md", "deploy/docs/first-steps.md", "cmd/todo/README.md"} {
 		t.Run(path, func(t *testing.T) {
 			t.Parallel()
 			lines := shellLines(t, filepath.Join("../..", path))

@@ -68,8 +68,8 @@ func shellLines(t *testing.T, path string) (lines []string) {
 }
 
 // TestReadmes runs the sh blocks of every README. Each README gets its own shell, folder and free ports. A comment after four
-// spaces is the expected output: "# this" for all of it, with | for a newline, or "# ~ this" for a substring. A comment with ## only
-// explains the line.
+// spaces is the expected output: "# this" for all of it, with | for a newline, or "# ~ this" for a substring. The main README writes
+// that as "# ... this ...". A comment with ## only explains the line.
 func TestReadmes(t *testing.T) {
 	needCurl(t)
 	for _, path := range readmes(t) {
@@ -161,6 +161,9 @@ func checkLines(t *testing.T, out string, lines []string, moved func(string) str
 	t.Helper()
 	for i, line := range lines {
 		_, want, _ := strings.Cut(line, outputComment)
+		if part, ok := strings.CutPrefix(want, "... "); ok {
+			want = "~ " + strings.TrimSuffix(part, " ...")
+		}
 		checkLine(t, out, i, line, moved(strings.ReplaceAll(want, "|", "\n")))
 	}
 }
