@@ -193,7 +193,7 @@ func TestE2ERunbook_Slow(t *testing.T) {
 	m[1].node.Kill()
 	m[2].node.Kill()
 	m[0].reinstall("n1")
-	m[0].run("sudo todod restore lists.backup", "restored 1 to-do") // make home-test follows the checklist word for word
+	r.run("n1$ sudo todod restore lists.backup", "restored 1 to-do")
 	r.run("n1$ sudo todod setup todo.example.org", "Users connect at https://todo.example.org")
 	signIn(m[0].run("sudo todod user reset ann", "https://"))
 	person.run("todo ls home", "Milk")

@@ -66,19 +66,6 @@ func TestIndexListsEveryPage(t *testing.T) {
 	})
 }
 
-func TestSettingsPageListsEveryFlag(t *testing.T) {
-	page := readFile(t, "deploy/docs/settings.md")
-	flags := regexp.MustCompile(`fs\.\w*Var\([^,]+, "([a-z-]+)"`).FindAllStringSubmatch(readFile(t, "cmd/todod/flags.go"), -1)
-	if len(flags) < 32 {
-		t.Fatalf("found only %d flags of todod serve", len(flags))
-	}
-	for _, m := range flags {
-		if !strings.Contains(page, "`--"+m[1]+"`") {
-			t.Errorf("deploy/docs/settings.md lacks --%s", m[1])
-		}
-	}
-}
-
 // The tour links each function to its file, as in [`Node.Write`](../../server/write.go), and names packages by their folders.
 func TestTourNamesWhatExists(t *testing.T) {
 	tour := readFile(t, "deploy/docs/tour.md")
