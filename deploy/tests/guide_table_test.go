@@ -2,7 +2,6 @@ package deploy_test
 
 import (
 	"os"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -25,8 +24,7 @@ func TestGuideTableForEtcd(t *testing.T) {
 		t.Fatalf("found %d lines in %d rows", len(rows), want)
 	}
 
-	examples := shellLines(t, guide)
-	lines := append([]string{}, examples[:3]...) // start the node
+	lines := shellLines(t, guide)[:2] // start the node, and set v1
 	for _, row := range rows {
 		command := row[1]
 		if strings.HasPrefix(command, "curl -sN ") { // a stream never ends
@@ -34,13 +32,7 @@ func TestGuideTableForEtcd(t *testing.T) {
 		}
 		lines = append(lines, command+"    # ~ "+row[2])
 	}
-	lines = append(lines, examples[len(examples)-2:]...) // stop it
 
-	dir := t.TempDir()
-	if err := os.Symlink(filepath.Dir(program(t, "todod")), filepath.Join(dir, "bin")); err != nil {
-		t.Fatal(err)
-	}
-	addrs := map[string]string{}
-	moved := func(text string) string { return withFreeAddrs(t, addrs, text) }
-	runLines(t, []string{"HOME=" + dir}, dir, lines, moved, 3*time.Minute)
+	env, dir, moved := newReader(t)
+	runLines(t, env, dir, lines, moved, 3*time.Minute)
 }

@@ -107,7 +107,7 @@ func TestE2EWays_Slow(t *testing.T) {
 }
 
 func TestWaysAreInTheManual(t *testing.T) {
-	manual, err := os.ReadFile("../../../deploy/docs/api-features.md")
+	manual, err := os.ReadFile("../../../httpapi/README.md")
 	must(t, err)
 	for _, d := range releasedDifferences {
 		if row := "| " + d.ways + " | " + d.postponed + " | " + d.regular; !strings.Contains(strings.ReplaceAll(string(manual), "`", ""), row) {
