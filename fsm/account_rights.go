@@ -58,7 +58,8 @@ func (a *actor) isAdmin() bool {
 	return p.Role == Admin
 }
 
-// storedName returns the name under which the replica stores a list of a person.
+// storedName returns the name under which the replica stores a list of a person. It begins with the owner's ID, unless the
+// owner is the first person.
 func (a *actor) storedName(owner, name string) string {
 	if trashed, ok := strings.CutPrefix(name, todo.TrashPrefix); ok {
 		return todo.TrashPrefix + a.storedName(owner, trashed)

@@ -18,7 +18,7 @@ const (
 	gcPercent = 200
 	// heapBound is the size in bytes above which the heap may grow only to twice the live memory. The kernel frees a killed
 	// process's memory, at 0.1 to 0.2 ms per MB, before it closes its connections. Until then, peers do not notice that a leader
-	// is dead. With 450 MB, this delay was most of a failover.
+	// is dead. So a large heap would be the main delay of a failover.
 	heapBound = 192 << 20
 	heapEvery = time.Second
 )

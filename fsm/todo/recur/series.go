@@ -40,6 +40,9 @@ type Trigger struct {
 
 // Series holds the facts of a calendar object that decide dates and alarms, but have no field in a to-do. It is stored
 // in x under "ical_series".
+//
+// The regular date of an occurrence is the date that the rule gives it. A postponement moves only the current occurrence
+// away from its regular date, and the later occurrences keep theirs.
 type Series struct {
 	Anchor   Anchor             `json:"anchor,omitempty"`
 	Regular  Dates              `json:"regular,omitzero"`   // the current occurrence by the rule; stored only if it was moved

@@ -25,6 +25,7 @@ func LinkCheck() Check {
 
 // findCutLinks reports voters that are up but cannot reach each other. It marks the voter with the worst links as unfit
 // until all remaining voters reach each other. So the status never overstates how many nodes the cluster can lose.
+// With five voters it can understate that number.
 func findCutLinks(members []consensus.Member) (found []Problem) {
 	remaining := slices.DeleteFunc(slices.Clone(members), func(m consensus.Member) bool { return !m.Voter })
 	for {
