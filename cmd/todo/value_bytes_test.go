@@ -52,7 +52,7 @@ func TestPutAndGetAnyBytes(t *testing.T) {
 	}
 
 	// A terminal gets the size of binary bytes, and any text.
-	h.want("get app k", nil, 1, "524288 bytes", "todo get app k > FILE", "!\ufffd")
+	h.want("get app k", nil, 1, "524288 bytes", "add > FILE", "!\ufffd")
 	h.mustPut("log", "\x1b[31mred")
 	h.want("get app log", nil, 0, `\x1b[31mred`)
 

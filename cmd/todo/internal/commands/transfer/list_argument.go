@@ -46,7 +46,8 @@ func impliedList(a *app.App, cmd *cobra.Command) (string, error) {
 		terminal.PrintHint(cmd, "using the default list %s", a.List)
 		return a.List, nil
 	case a.List != "":
-		return "", cli.UsageError("no list is named, and the default list counts only at a terminal: name one first, or use --all")
+		return "", cli.UsageError("no list is named, and the default list counts only at a terminal, " +
+			"without a redirection or --yes: name one first, or use --all")
 	}
 	return "", cli.UsageError("no list is named: name one first, or use --all")
 }

@@ -71,8 +71,8 @@ func getKey(
 
 	return printValue(a, cmd, key, value, meta, func(w io.Writer) error {
 		if cli.Terminal(w) && isBinary(value) {
-			return fmt.Errorf("the value is binary and has %s: save it with 'todo get %s %s > FILE'",
-				cli.Count(len(value), "byte", "bytes"), terminal.ShellWord(list), terminal.ShellWord(key))
+			return fmt.Errorf("the value is binary and has %s: to save it, add > FILE to the command",
+				cli.Count(len(value), "byte", "bytes"))
 		}
 		if cli.Terminal(w) {
 			value = valueForTerminal(value)
