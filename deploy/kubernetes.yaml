@@ -79,7 +79,7 @@ spec:
             matchLabels: {app: todod}
       containers:
         - name: todod
-          image: todod:0.11.0 # without a tag, each start of a pod would pull the image
+          image: todod:0.12.0 # without a tag, each start of a pod would pull the image
           env:
             - name: TODOD_ID
               valueFrom:

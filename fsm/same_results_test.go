@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	comparedCommit  = "06bdd87a" // release 0.10.0
+	comparedCommit  = "9884a249" // release 0.11.0
 	comparedVersion = 7          // its highest cluster version
 )
 

@@ -16,7 +16,7 @@ const (
 // Beside a node of version 7, no node stores bytes. After the upgrade the same put works.
 func TestBytesAreRefusedBesideAnOlderNode(t *testing.T) {
 	t.Parallel()
-	p, nodes := newPerson(t), start(t, format7, 2)
+	p, nodes := newPerson(t), start(t, latest, 2)
 	upgraded, old := nodes[0], nodes[1]
 	restart(t, upgraded, current)
 	const batch = `{"commands":[{"op":"put","list":"app","key":"archive","base64":"H4sI"}]}`
@@ -51,19 +51,19 @@ func TestBytesAreRefusedBesideAnOlderNode(t *testing.T) {
 func TestReleasedClientLeavesBytesAlone(t *testing.T) {
 	t.Parallel()
 	p, n := newPerson(t), start(t, current, 1)[0]
-	p.todo(format7, "config server "+n.HTTP)
+	p.todo(latest, "config server "+n.HTTP)
 	p.call(n, "PUT", archiveValue, gzipHead)
 	p.call(n, "PUT", archiveValue+"2", gzipHead+"\x00")
 
-	said := p.run(0, format7, "todo", "get", "app", "archive")
+	said := p.run(0, latest, "todo", "get", "app", "archive")
 	wantIn(t, said, "(binary or large value: 3 bytes", "only describe the value")
 	line := said[strings.Index(said, "(binary"):]
 	line = line[:strings.Index(line, ")")+1]
 
-	p.run(0, format7, "todo", "put", "app", "archive", line)
-	p.run(0, format7, "todo", "put", "app", "archive", line, "--ttl", "1h")
-	wantIn(t, p.run(4, format7, "todo", "put", "app", "archive2", line), "only describes")
-	wantIn(t, p.run(4, format7, "todo", "edit", "app", "1", "--add-note", "checked"), "only describes")
+	p.run(0, latest, "todo", "put", "app", "archive", line)
+	p.run(0, latest, "todo", "put", "app", "archive", line, "--ttl", "1h")
+	wantIn(t, p.run(4, latest, "todo", "put", "app", "archive2", line), "only describes")
+	wantIn(t, p.run(4, latest, "todo", "edit", "app", "1", "--add-note", "checked"), "only describes")
 	for path, want := range map[string]string{archiveValue: gzipHead, archiveValue + "2": gzipHead + "\x00"} {
 		if got := p.call(n, "GET", path, ""); got != want {
 			t.Errorf("%s has the value %q, want %q", path, got, want)
@@ -73,16 +73,16 @@ func TestReleasedClientLeavesBytesAlone(t *testing.T) {
 
 func TestOlderReleaseRestoresABackupUntilBytesAreStored(t *testing.T) {
 	t.Parallel()
-	p, from, to := newPerson(t), start(t, current, 1)[0], start(t, format7, 1)[0]
+	p, from, to := newPerson(t), start(t, current, 1)[0], start(t, latest, 1)[0]
 	p.todo(current, "config server "+from.HTTP, "put app token brief --ttl 1h")
 	want := p.everything(from)
 
 	p.run(0, current, "todod", "backup", "unused.backup", "--server", from.HTTP)
-	p.run(0, format7, "todod", "restore", "unused.backup", "--server", to.HTTP)
+	p.run(0, latest, "todod", "restore", "unused.backup", "--server", to.HTTP)
 	p.wantEverything(to, want, true)
 
 	p.call(from, "PUT", archiveValue, gzipHead)
 	p.run(0, current, "todod", "backup", "used.backup", "--server", from.HTTP)
-	wantIn(t, p.run(1, format7, "todod", "restore", "used.backup", "--server", to.HTTP), "version 8")
+	wantIn(t, p.run(1, latest, "todod", "restore", "used.backup", "--server", to.HTTP), "version 8")
 	p.wantEverything(to, want, true)
 }

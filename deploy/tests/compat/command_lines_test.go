@@ -91,7 +91,7 @@ func (s script) run(line string) outcome {
 // A line that works with a release since 0.6.0 has the same output today. One that fails keeps its exit code.
 func TestScriptsDoTheSame(t *testing.T) {
 	t.Parallel()
-	for _, old := range []release{format6, release070, release080, release090, latest} {
+	for _, old := range []release{format6, release070, release080, release090, format7, latest} {
 		t.Run(string(old), func(t *testing.T) { scriptsDoTheSame(t, old) })
 	}
 }

@@ -44,7 +44,10 @@ const (
 	release080 release = "83b66288"
 	release090 release = "82b9d151"
 
-	latest = format7
+	// This release has format 7 too.
+	release0110 release = "9884a249"
+
+	latest = release0110
 )
 
 var (
@@ -64,7 +67,8 @@ func selectReleases() []release {
 	if os.Getenv("ALL_RELEASES") == "" {
 		return []release{release090, latest}
 	}
-	return slices.Insert(slices.Clone(formats), int(format7.version()), release070, release080, release090)
+	upToFormat6 := formats[:format7.version()]
+	return slices.Concat(upToFormat6, []release{release070, release080, release090, format7, release0110})
 }
 
 // skipWithout skips a test if this run leaves out its release.
@@ -85,6 +89,9 @@ const (
 func (r release) version() uint64 {
 	if r == release070 || r == release080 || r == release090 {
 		return format6.version()
+	}
+	if r == release0110 {
+		return format7.version()
 	}
 	return uint64(slices.Index(formats, r))
 }

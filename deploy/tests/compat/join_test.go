@@ -66,7 +66,7 @@ func TestJoinIsRepeatedInAMixedCluster(t *testing.T) {
 // A leader of 0.8.0 takes every request with a member's key for a retry. So the image of an unused machine must bring a new key.
 func TestUnusedImageReplacesItsMemberUnderAnOlderLeader(t *testing.T) {
 	t.Parallel()
-	for _, old := range []release{release080, release090, latest} {
+	for _, old := range []release{release080, release090, format7, latest} {
 		t.Run(string(old), func(t *testing.T) { unusedImageReplacesItsMember(t, old) })
 	}
 }
@@ -100,7 +100,7 @@ func unusedImageReplacesItsMember(t *testing.T, old release) {
 // The image has the answer to its join and no log. It must not vote as the member that the original became.
 func TestImageWithoutALogExitsUnderAnOlderLeader(t *testing.T) {
 	t.Parallel()
-	for _, old := range []release{release080, release090, latest} {
+	for _, old := range []release{release080, release090, format7, latest} {
 		t.Run(string(old), func(t *testing.T) { imageWithoutALogExits(t, old) })
 	}
 }
