@@ -50,6 +50,9 @@ func (s *rollbackStory) startOver() {
 			t.Errorf("want %q in the log: %s", step, said)
 		}
 	}
+	if said := n2.LastLines(1); strings.Count(said, "reset --join") != 1 {
+		t.Errorf("want the reset once in the log: %s", said)
+	}
 
 	// While the cluster does not answer, the node acknowledges nothing.
 	reset(" --replace n2", "as a non-voter")
