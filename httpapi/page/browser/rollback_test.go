@@ -69,6 +69,22 @@ func (r *rollback) tickLost() {
 	r.b.waitQueue(1)
 }
 
+// tryAgain presses the second button of the first prompt.
+func (r *rollback) tryAgain() {
+	r.b.click(".conflicts:not(.dropped) .conflict button:last-of-type")
+}
+
+// recoverWithNewToDos gives the ids of Lost, Gone and Past to A, B and C, while the page is offline.
+func (r *rollback) recoverWithNewToDos() {
+	r.stopAndRestoreImage()
+	r.must(exec.Command(todod, "recover", "--yes", "--data", r.image).Run())
+	r.startNode()
+	for _, title := range []string{"A", "B", "C", "D"} {
+		add(r.t, r.node, "home", title)
+	}
+	r.b.setOffline(false)
+}
+
 // wantHeld checks that the page shows the node's to-dos, and asks about the tick instead of sending it.
 func (r *rollback) wantHeld(titles ...string) {
 	r.t.Helper()
@@ -91,6 +107,9 @@ func TestRollbackOfTheOnlyMachine(t *testing.T) {
 			add(r.t, r.node, "home", "New")
 			r.b.setOffline(false)
 			r.wantHeld("Old", "New")
+			r.tryAgain()
+			r.b.waitText(".dropped", "This to-do is not there any more.")
+			waitStored(r.t, r.node, "home", "done", "false|false")
 
 			// A change after the rollback needs no confirmation.
 			r.b.addLine("Next")
@@ -117,13 +136,7 @@ func TestRollbackOfTheOnlyMachine(t *testing.T) {
 		"a recovery, after which the revs catch up": func(r *rollback) {
 			r.b.setOffline(true)
 			r.tickLost()
-			r.stopAndRestoreImage()
-			r.must(exec.Command(todod, "recover", "--yes", "--data", r.image).Run())
-			r.startNode()
-			for _, title := range []string{"A", "B", "C", "D"} {
-				add(r.t, r.node, "home", title)
-			}
-			r.b.setOffline(false)
+			r.recoverWithNewToDos()
 			r.wantHeld("Old", "A", "B", "C", "D")
 		},
 	}
@@ -134,6 +147,97 @@ func TestRollbackOfTheOnlyMachine(t *testing.T) {
 				story(newRollback(t, hasAccounts))
 			})
 		}
+	}
+}
+
+// A held change applies only to the to-do for which it was made, and not to one that has its id after a recovery.
+func TestRollbackKeepsChangesFromOtherToDos(t *testing.T) {
+	t.Parallel()
+	const gone = "is not there any more."
+	writeNotes := func(r *rollback) {
+		r.b.eval(`(() => {
+			const field = document.querySelector("aside textarea.notes");
+			field.value = "Mine";
+			field.dispatchEvent(new Event("input"));
+			field.dispatchEvent(new Event("blur"));
+		})()`)
+	}
+	retryHeld := func(r *rollback) {
+		r.b.waitQueue(1)
+		r.recoverWithNewToDos()
+		r.b.waitText(".conflict", "The lists were restored")
+		r.b.visit("/list/home")
+		r.wantHeld("Old", "A", "B", "C", "D")
+		r.tryAgain()
+	}
+	stories := map[string]func(r *rollback){
+		"notes": func(r *rollback) {
+			writeNotes(r)
+			retryHeld(r)
+			r.b.waitText(".conflict", "Put back with your change")
+			r.tryAgain()
+			waitStored(r.t, r.node, "home", "title", "Old|A|B|C|D|Lost")
+			waitStored(r.t, r.node, "home", "notes", "<nil>|<nil>|<nil>|<nil>|<nil>|Mine")
+		},
+		"a delete": func(r *rollback) {
+			r.b.fromDetailsMenu("Delete")
+			retryHeld(r)
+			r.b.waitText(".dropped", gone)
+		},
+		"a move": func(r *rollback) {
+			r.b.pick("aside .in-list select", "work")
+			retryHeld(r)
+			r.b.waitText(".dropped", gone)
+		},
+		"a subtask": func(r *rollback) {
+			r.b.eval(`(() => {
+				const field = document.querySelector("aside form.small input");
+				field.value = "Part";
+				field.form.requestSubmit();
+			})()`)
+			retryHeld(r)
+			r.b.waitText(".conflict", gone)
+			r.tryAgain()
+			waitStored(r.t, r.node, "home", "title", "Old|A|B|C|D|Part")
+			waitStored(r.t, r.node, "home", "parent", "<nil>|<nil>|<nil>|<nil>|<nil>|<nil>")
+		},
+		"a comment": func(r *rollback) {
+			r.b.comment("Mine")
+			r.b.waitCommentStore("outbox", 1)
+			r.recoverWithNewToDos()
+			r.b.clickOn(`[...document.querySelectorAll(".toast button")].find((b) => b.textContent === "Show")`)
+			r.b.click("dialog .waits button.link")
+			r.b.wait(`!document.querySelector("dialog[open] .waits")`)
+			r.b.visit("/list/home")
+			r.b.clickOn(`[...document.querySelectorAll(".toast button")].find((b) => b.textContent === "Show")`)
+			r.b.waitText("dialog .waits", gone)
+		},
+		"an unsent comment": func(r *rollback) {
+			r.b.click(commentField)
+			r.b.write("Mine")
+			r.recoverWithNewToDos()
+			r.b.waitRows("Old", "A", "B", "C", "D")
+			r.b.waitText("aside", gone)
+			r.b.waitValue(".unsent textarea", "Mine")
+			r.b.visit("/list/home/2")
+			r.b.waitValue("aside textarea.title", "A")
+			r.b.waitValue(commentField, "")
+		},
+	}
+	for name, story := range stories {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			r := newRollback(t, false)
+			add(t, r.node, "work", "Other")
+			r.b.visit("/list/home/2")
+			r.b.waitValue("aside textarea.title", "Lost")
+			r.b.setOffline(true)
+			story(r)
+
+			if e := call(t, r.node, "GET", "/v1/lists/home/entries/2", nil); e["title"] != "A" || e["comment_count"] != nil {
+				t.Errorf("the to-do that has the id of the lost one was changed: %v", e)
+			}
+		})
 	}
 }
 

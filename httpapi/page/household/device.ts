@@ -6,7 +6,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { due } from "../src/base/dates.ts";
 import type { Entry, InitialData } from "../src/base/types.ts";
 import { changedBy } from "../src/data/changed_by.ts";
-import { blockedChanges, type Change, dequeue, entries, findEntry, outcomeHandlers, pending, quickAdd, retry } from "../src/data/changes.ts";
+import { blockedChanges, type Change, dequeue, entries, findEntry, outcomeHandlers, pending, quickAdd } from "../src/data/changes.ts";
 import { discard, outbox, post, startOutbox, targetOf } from "../src/data/outbox.ts";
 import { fullyLoaded } from "../src/data/store.ts";
 import { connected } from "../src/data/stream.ts";
@@ -18,6 +18,7 @@ import { complete, setFields } from "../src/ui/actions.ts";
 import { saveWhens } from "../src/ui/schedule.ts";
 import { addSection, moveSection, renameSection, sectionNames } from "../src/ui/section_edits.ts";
 import { readWhens } from "../src/ui/when_words.ts";
+import { retry } from "../src/screens/retry.ts";
 
 const list = process.env.LIST;
 const shop = list.replace("home", "shop");

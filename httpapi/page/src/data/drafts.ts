@@ -11,6 +11,7 @@ import { lists } from "./store.ts";
 export interface Draft {
   text: string;
   base?: string; // of a new comment or subtask: the mark of its to-do
+  created?: string; // of a property: when its to-do was created. After a restore, another one may have the id
 }
 
 const maxAge = 30 * 86_400_000; // ms; the field of a draft may be gone

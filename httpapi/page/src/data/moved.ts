@@ -28,9 +28,18 @@ function draftKeys(): string[] {
   }
 }
 
+/** ownDraftKey is draftKey, unless a to-do that had the same id before a restore has left its draft there. */
+function ownDraftKey(field: string, e: Entry): string {
+  const usual = draftKey(field, e);
+  const spare = `${usual} ${e.created}`;
+  const created = readDraft(usual)?.base?.split(" ").at(-1);
+  const isTaken = created && e.created && created !== e.created;
+  return isTaken || readDraft(spare) ? spare : usual;
+}
+
 /** followedDraftKey is draftKey, unless the to-do has left the draft of that field in an earlier list. */
 export function followedDraftKey(field: string, e: Entry): string {
-  const own = draftKey(field, e);
+  const own = ownDraftKey(field, e);
   const mayHaveMoved = Boolean(e.uid) || e.id < 0;
   if (readDraft(own) || !mayHaveMoved) return own;
 

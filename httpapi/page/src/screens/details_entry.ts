@@ -6,7 +6,7 @@ import { findEntry, rowKey } from "../data/changes.ts";
 import { get } from "../data/client.ts";
 import { findMoved } from "../data/moved.ts";
 import { route } from "../data/route.ts";
-import { hasGap, putEntry, storedEntry, whenChecked } from "../data/store.ts";
+import { hasGap, historyId, putEntry, storedEntry, whenChecked } from "../data/store.ts";
 import { carryPlace } from "../ui/place.ts";
 
 export interface Address {
@@ -32,9 +32,16 @@ export function watchEntry(first: Address, onMove: (to: Address) => void): OpenE
   const address = signal(first);
   const isMissing = signal(false);
 
+  // After a restore or a rollback, another to-do may have the id.
+  let opened: { created?: string; history: string } | undefined;
+  const isOther = (e: Entry): boolean =>
+    Boolean(opened?.created) && opened?.created !== e.created && opened?.history !== historyId();
+
   let previous: Entry | undefined;
   const known = computed(() => {
-    previous = findEntry(address().list, address().id) ?? (previous && movedByOthers(previous));
+    const found = findEntry(address().list, address().id) ?? (previous && movedByOthers(previous));
+    previous = found && isOther(found) ? undefined : found;
+    if (previous) opened = { created: previous.created, history: historyId() };
     return previous;
   });
 

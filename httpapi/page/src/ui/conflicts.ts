@@ -6,9 +6,10 @@ import { repeatText } from "../base/repeat.ts";
 import type { Fields } from "../base/types.ts";
 import { type Child, effect, h } from "../base/view.ts";
 import { changedBy } from "../data/changed_by.ts";
-import { blockedChanges, type Change, dequeue, findEntry, retry } from "../data/changes.ts";
+import { blockedChanges, type Change, dequeue, findEntry, outcomeHandlers } from "../data/changes.ts";
 import { dropped, loadDropped, setDropped } from "../data/dropped.ts";
 import { displayName } from "../data/names.ts";
+import { problemText } from "../data/problems.ts";
 import type { Edit } from "../data/queue.ts";
 import { entryPath } from "../data/route.ts";
 import { signedInAs } from "../data/session.ts";
@@ -34,6 +35,12 @@ function typedText(c: Change): HTMLElement | undefined {
 }
 
 const line = (...parts: Child[]): HTMLElement => h("p", { dir: "auto" }, ...parts);
+
+function retry(c: Change): void {
+  import("../screens/retry.ts")
+    .then((module) => module.retry(c))
+    .catch((error) => outcomeHandlers.failed(problemText(error)));
+}
 
 function prompt(c: Change, title: string, no: string, yes: string, ...lines: Child[]): HTMLElement {
   const discard = h("button", { class: "main", onclick: () => dequeue(c) }, no);

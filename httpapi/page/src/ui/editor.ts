@@ -5,7 +5,7 @@ import type { Entry } from "../base/types.ts";
 import { effect, h, onCleanup, setProp, signal, untrack } from "../base/view.ts";
 import { pendingKeys, rowKey } from "../data/changes.ts";
 import { draftKey, readDraft, writeDraft } from "../data/drafts.ts";
-import { storedLists } from "../data/store.ts";
+import { historyId, storedEntry, storedLists } from "../data/store.ts";
 import { toast } from "./toast.ts";
 import "./editor.css";
 
@@ -67,6 +67,8 @@ export function editor(entry: () => Entry, p: Property): [field: HTMLElement, pr
   const savesEarly = (): boolean => !p.mustBeFinished?.(now());
   const key = draftKey(name, now());
   const isListRenamed = watchName(now);
+  const history = historyId();
+  const isLost = (e: Entry): boolean => history !== historyId() && storedEntry(e.list, e.id)?.created !== e.created;
   const problem = signal("");
   let base: Entry | undefined; // set while there is a draft; conflicts are detected against it
   let saving = false;
@@ -85,7 +87,7 @@ export function editor(entry: () => Entry, p: Property): [field: HTMLElement, pr
   };
   const save = async (): Promise<void> => {
     const text = field.value;
-    if (!base) return;
+    if (!base || isLost(base)) return; // after a restore, another to-do may have its id
     if (saving) {
       queued = text; // it builds on the result of the running save
       return;
@@ -113,7 +115,7 @@ export function editor(entry: () => Entry, p: Property): [field: HTMLElement, pr
   };
 
   const draft = readDraft(key);
-  if (draft) {
+  if (draft && (draft.created ?? now().created) === now().created) {
     base = prose ? { ...now(), [name]: draft.base } : now();
     field.value = draft.text;
     if (savesEarly()) queueMicrotask(save);
@@ -126,7 +128,7 @@ export function editor(entry: () => Entry, p: Property): [field: HTMLElement, pr
   effect(() => setProp(field, "aria-invalid", problem() && problem() !== notSaved ? "true" : undefined));
   field.addEventListener("input", () => {
     base ??= now();
-    writeDraft(key, { text: field.value, base: p.show(base) });
+    writeDraft(key, { text: field.value, base: p.show(base), created: base.created });
     problem.set("");
     fitHeight(field);
     clearTimeout(timer);
