@@ -24,7 +24,7 @@ type runbook struct {
 func newRunbook(t *testing.T, on map[string]*machine) *runbook {
 	t.Helper()
 	var page []byte
-	for _, name := range []string{"addresses", "accounts", "members", "backups", "troubleshooting"} {
+	for _, name := range []string{"addresses", "sharing", "members", "backups", "troubleshooting"} {
 		text, err := os.ReadFile("../../../deploy/docs/" + name + ".md")
 		if err != nil {
 			t.Fatal(err)
