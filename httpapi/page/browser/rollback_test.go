@@ -250,16 +250,18 @@ func TestLaggingNodeIsNoRollback(t *testing.T) {
 	m := newMeter(t, node)
 	b := openIn(t, browser, m.URL, "/list/home")
 	b.waitRows("Milk", "Bread")
+	b.waitSaved(2) // the rows may come before the page knows its position
 	epoch, _, _ := strings.Cut(call(t, node, "GET", "/v1/lists/home/entries/1", nil)["etag"].(string), ".")
 
-	// The proxy refuses the next stream, so that the page reads again. Its stale reads of the position give rev 1.
+	// The proxy refuses streams until the page has read again, because the page may drop the answer to an attempt.
+	// Its stale reads of the position give rev 1.
 	b.setOffline(true)
 	b.addLine("Eggs")
-	var refused, confirmed atomic.Bool
+	var confirmed atomic.Bool
 	m.answer(func(w http.ResponseWriter, r *http.Request) bool {
 		asksPosition := r.URL.Path == "/v1/entries" && r.URL.Query().Get("limit") == "1"
 		switch {
-		case r.URL.Path == "/v1/events" && !refused.Swap(true):
+		case r.URL.Path == "/v1/events" && !confirmed.Load():
 			w.WriteHeader(http.StatusGone)
 			return true
 		case asksPosition && r.URL.Query().Get("consistency") == "stale":
