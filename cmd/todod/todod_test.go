@@ -14,8 +14,8 @@ import (
 
 func TestSessions(t *testing.T) { clitest.Run(t, "testdata") }
 
-// The demo writes as fast as it can.
-func TestDemoSessions_Slow(t *testing.T) {
+// These sessions start several nodes, or write as fast as they can.
+func TestLongerSessions_Slow(t *testing.T) {
 	need.Target(t, "slow-test")
 	clitest.Run(t, "testdata/slow")
 }
