@@ -48,7 +48,7 @@ func TestAuthority(t *testing.T) {
 		t.Fatal(err)
 	}
 	text, fingerprint := c.Authority()
-	if len(fingerprint) != 64 || strings.Contains(text, "KEY") {
+	if len(fingerprint) != 64 || strings.Contains(text, "KEY-----") {
 		t.Errorf("want a fingerprint of 64 digits and a certificate without its key, got %s\n%s", fingerprint, text)
 	}
 	if err := c.Prepare(t.Context()); err != nil {
