@@ -1,6 +1,6 @@
 // Command testtimes runs a go test command, and appends the duration of each test to a file. It prints what go test prints
-// without -v, and its progress every 30 s. Its last line counts the passed, failed and skipped tests.
-// It exits with 1 if the command fails.
+// without -v, and its progress every 30 s. At the end it names the failed tests, and counts the passed, failed
+// and skipped ones. It exits with 1 if the command fails.
 //
 //	go run ./deploy/internal/testtimes [-compile 'PACKAGE...'] FILE LABEL [WRAPPER] go test ./...
 //
@@ -63,7 +63,11 @@ func run(compileFirst, args []string) error {
 
 	total := report(events, os.Stdout, times, args[1], &tests)
 	close(done)
-	fmt.Printf("\n%d passed, %d failed, %d skipped\n", total.passed, total.failed, total.skipped)
+	fmt.Println()
+	for _, failure := range total.failures {
+		fmt.Println("failed:", failure)
+	}
+	fmt.Printf("%d passed, %d failed, %d skipped\n", total.passed, len(total.failures), total.skipped)
 	return cmd.Wait()
 }
 
@@ -109,8 +113,9 @@ type event struct {
 
 // tally counts the results of top-level tests.
 type tally struct {
-	passed, failed, skipped int
-	failedPackages          []string // those with a failure that was counted
+	passed, skipped int
+	failures        []string // each is a package and its failed test, or a package alone
+	failedPackages  []string // those with a failure that was counted
 }
 
 // count adds the result that an event reports, if any. A package that fails without a failed test counts as one failure,
@@ -120,14 +125,14 @@ func (t *tally) count(e event) {
 	case strings.Contains(e.Test, "/"): // a subtest
 	case e.Test == "": // a package
 		if e.Action == "fail" && !slices.Contains(t.failedPackages, e.Package) {
-			t.failed++
+			t.failures = append(t.failures, e.Package)
 		}
 	case e.Action == "pass":
 		t.passed++
 	case e.Action == "skip":
 		t.skipped++
 	case e.Action == "fail":
-		t.failed++
+		t.failures = append(t.failures, e.Package+" "+e.Test)
 		t.failedPackages = append(t.failedPackages, e.Package)
 	}
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -73,8 +74,9 @@ func TestTally(t *testing.T) {
 `
 	var out, times strings.Builder
 	got := report(strings.NewReader(events), &out, &times, "test", new(progress))
-	if got.passed != 2 || got.failed != 3 || got.skipped != 1 {
-		t.Errorf("got %+v, want 2 passed, 3 failed and 1 skipped", got)
+	failures := []string{"bad TestA", "bad TestB", "unbuilt"}
+	if got.passed != 2 || !slices.Equal(got.failures, failures) || got.skipped != 1 {
+		t.Errorf("got %+v, want 2 passed, the failures %q and 1 skipped", got, failures)
 	}
 	if want := "   1 without root\n"; out.String() != want {
 		t.Errorf("got the output %q, want %q", out.String(), want)
