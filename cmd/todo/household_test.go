@@ -7,11 +7,13 @@ import (
 	"maps"
 	"os"
 	"os/exec"
+	"os/signal"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 
@@ -33,6 +35,10 @@ var buildPrograms = sync.OnceValue(func() (err error) {
 })
 
 func TestMain(m *testing.M) {
+	// Under nohup, the programs of the tests would ignore a hang-up too. A signal that is caught is not passed on as ignored.
+	if signal.Ignored(syscall.SIGHUP) {
+		signal.Notify(make(chan os.Signal, 1), syscall.SIGHUP)
+	}
 	m.Run()
 	os.RemoveAll(programs)
 }
