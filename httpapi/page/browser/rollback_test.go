@@ -95,6 +95,41 @@ func (r *rollback) wantHeld(titles ...string) {
 	}
 }
 
+// holdTrashReplyJS keeps the reply to the next read of the trash from the page, until releaseReply is called.
+const holdTrashReplyJS = `(() => {
+	const send = fetch;
+	window.fetch = async (what, init) => {
+		const reply = await send(what, init);
+		if (window.releaseReply || !String(what).includes("/v1/trash")) return reply;
+		const body = await reply.text();
+		await new Promise((release) => (window.releaseReply = release));
+		return new Response(body, reply);
+	};
+	history.pushState(null, "", "/trash");
+	dispatchEvent(new PopStateEvent("popstate"));
+})()`
+
+// A reply from before a rollback has a rev that the cluster has lost. No later read may wait for that rev.
+func TestLateReplyFromBeforeARollback(t *testing.T) {
+	t.Parallel()
+	r := newRollback(t, false)
+	r.b.evalNow(holdTrashReplyJS)
+	r.b.wait(`window.releaseReply`)
+	r.b.evalNow(`history.back()`)
+	r.b.waitRows("Old", "Lost", "Gone", "Past")
+
+	r.b.setOffline(true)
+	r.tickLost()
+	r.stopAndRestoreImage()
+	r.startNode()
+	r.b.setOffline(false)
+	r.wantHeld("Old")
+
+	r.b.evalNow(`releaseReply()`)
+	r.tryAgain()
+	r.b.waitText(".dropped", "This to-do is not there any more.")
+}
+
 // After a rollback, the page shows the node's to-dos, and a waiting tick completes no other to-do with the same id.
 func TestRollbackOfTheOnlyMachine(t *testing.T) {
 	t.Parallel()

@@ -7,6 +7,7 @@ import { effect, scope, untrack } from "../base/view.ts";
 import {
   askNodes,
   authHeader,
+  indexResets,
   isFromProxy,
   minIndex,
   personHeader,
@@ -128,6 +129,7 @@ export function upload(path: string, { key, listId, bytes, cancel, onProgress }:
   };
   const attempt: Attempt = (url, auth, stop, alive) =>
     new Promise((resolve, reject) => {
+      const resetsAtStart = indexResets;
       const request = new XMLHttpRequest();
       request.open("POST", url);
       request.responseType = "json";
@@ -140,7 +142,7 @@ export function upload(path: string, { key, listId, bytes, cancel, onProgress }:
       request.onload = () => {
         if (isFromProxy(request.status, request.getResponseHeader("Content-Type"))) return;
         if (request.status < 300 && !request.response) return; // it is not the stored comment
-        raiseMinIndex(Number(request.getResponseHeader("Todod-Index")));
+        if (indexResets === resetsAtStart) raiseMinIndex(Number(request.getResponseHeader("Todod-Index")));
         resolve({ status: request.status, body: request.response });
       };
       request.onloadend = reject;
