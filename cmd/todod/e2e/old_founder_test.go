@@ -84,6 +84,7 @@ func oldVoterOfPair(t *testing.T, powerCut bool) {
 // imageWithOldWrite adds the to-do "old", and copies the folder of the node during a restart.
 func (n *node) imageWithOldWrite() (image string) {
 	n.add("bob", "old")
+	n.awaitPushKey()
 	return n.takeImage()
 }
 

@@ -38,6 +38,7 @@ func TestE2EOutOfDate_Slow(t *testing.T) {
 		for suffix, hasAccounts := range map[string]bool{" without accounts": false, " with accounts": true} {
 			t.Run(name+suffix, func(t *testing.T) {
 				s := &rollbackStory{group: newGroup(t, 1), dir: t.TempDir()}
+				s.nodes[0].awaitPushKey()
 				if hasAccounts {
 					s.createAnn()
 				}

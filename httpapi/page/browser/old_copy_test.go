@@ -24,6 +24,8 @@ func TestOldCopyKeepsWaitingChanges(t *testing.T) {
 	}
 	n1 := start(t, 1)[0]
 	add(t, n1, "shop", "Milk")
+	// n2 will prove its claim with the key for Web Push, which a new cluster stores just after it is ready.
+	waitFor(t, "true", func() string { return fmt.Sprint(call(t, n1, "GET", "/v1/reminders", nil)["push_key"] != nil) })
 	newest, image := n1.Data, t.TempDir()
 	check(n1.Stop(t.Context()))
 	check(localnode.CopyFolder(filepath.Join(image, n1.ID), filepath.Join(newest, n1.ID)))
