@@ -109,25 +109,50 @@ const holdTrashReplyJS = `(() => {
 	dispatchEvent(new PopStateEvent("popstate"));
 })()`
 
+// holdUploadReplyJS does the same with the reply to the next upload, which does not use fetch.
+const holdUploadReplyJS = `(() => {
+	const send = XMLHttpRequest.prototype.send;
+	XMLHttpRequest.prototype.send = function (body) {
+		XMLHttpRequest.prototype.send = send;
+		const deliver = this.onload;
+		this.onload = () => (window.releaseReply = deliver);
+		this.onloadend = null;
+		this.abort = () => {}; // the page would give up the upload four seconds after it has reconnected
+		send.call(this, body);
+	};
+})()`
+
 // A reply from before a rollback has a rev that the cluster has lost. No later read may wait for that rev.
 func TestLateReplyFromBeforeARollback(t *testing.T) {
 	t.Parallel()
-	r := newRollback(t, false)
-	r.b.evalNow(holdTrashReplyJS)
-	r.b.wait(`window.releaseReply`)
-	r.b.evalNow(`history.back()`)
-	r.b.waitRows("Old", "Lost", "Gone", "Past")
+	for name, holdReply := range map[string]func(*tab){
+		"to a read": func(b *tab) { b.evalNow(holdTrashReplyJS) },
+		"to an upload": func(b *tab) {
+			b.click("li.row .content a")
+			b.evalNow(holdUploadReplyJS)
+			b.attach("note.txt", "a note")
+			b.waitText("li.row .said", "1") // the page holds back events for a moment after a click on a row
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newRollback(t, false)
+			holdReply(r.b)
+			r.b.wait(`window.releaseReply`)
+			r.b.evalNow(`history.back()`)
+			r.b.waitRows("Old", "Lost", "Gone", "Past")
 
-	r.b.setOffline(true)
-	r.tickLost()
-	r.stopAndRestoreImage()
-	r.startNode()
-	r.b.setOffline(false)
-	r.wantHeld("Old")
+			r.b.setOffline(true)
+			r.tickLost()
+			r.stopAndRestoreImage()
+			r.startNode()
+			r.b.setOffline(false)
+			r.wantHeld("Old")
 
-	r.b.evalNow(`releaseReply()`)
-	r.tryAgain()
-	r.b.waitText(".dropped", "This to-do is not there any more.")
+			r.b.evalNow(`releaseReply()`)
+			r.tryAgain()
+			r.b.waitText(".dropped", "This to-do is not there any more.")
+		})
+	}
 }
 
 // After a rollback, the page shows the node's to-dos, and a waiting tick completes no other to-do with the same id.
