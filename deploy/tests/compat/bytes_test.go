@@ -64,6 +64,7 @@ func TestReleasedClientLeavesBytesAlone(t *testing.T) {
 	p.run(0, latest, "todo", "put", "app", "archive", line, "--ttl", "1h")
 	wantIn(t, p.run(4, latest, "todo", "put", "app", "archive2", line), "only describes")
 	wantIn(t, p.run(4, latest, "todo", "edit", "app", "1", "--add-note", "checked"), "only describes")
+	wantIn(t, p.run(4, latest, "todo", "edit", "app", "1", "--notes", "checked\n"+line), "only describes")
 	for path, want := range map[string]string{archiveValue: gzipHead, archiveValue + "2": gzipHead + "\x00"} {
 		if got := p.call(n, "GET", path, ""); got != want {
 			t.Errorf("%s has the value %q, want %q", path, got, want)

@@ -49,6 +49,10 @@ var ways = map[string]func(e api.Entry){
 		_, err := client.PutValue(ctx, list, e.UID, e.Notes+"\nmore", always)
 		wantError(err, api.CodeConflict)
 	},
+	"prepend": func(e api.Entry) {
+		_, err := client.PutValue(ctx, list, e.UID, "more\n"+e.Notes, always)
+		wantError(err, api.CodeConflict)
+	},
 	"copy over other bytes": func(e api.Entry) {
 		for _, other := range result(client.Values(ctx, list, "", 0, "", fresh)).Values {
 			if other.Key != e.UID {
