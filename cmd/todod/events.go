@@ -14,9 +14,9 @@ func eventsCommand() *cobra.Command {
 	var conn cli.Connection
 	cmd := &cobra.Command{
 		Use: "events", Short: "print what happens in the cluster, until Ctrl-C",
-		Long: `events prints what happens in the cluster, until Ctrl-C: node_down, node_up, leader_changed, member_added, member_removed, node_dead, disk_ok,
-disk_slow, disk_low, disk_stalled, diverged, agreed, snapshot_loop, backup_made, backup_failed. Events are lost
-while it moves from one node to the next.
+		Long: `events prints what happens in the cluster, until Ctrl-C: node_down, node_up, leader_changed,
+member_added, member_removed, node_dead, disk_ok, disk_slow, disk_low, disk_stalled, diverged, agreed, snapshot_loop,
+backup_made, backup_failed. Events are lost while it moves from one node to the next.
 
 A node also reports the steps of its own Raft: vote_granted, entries_dropped, snapshot_sent, snapshot_installed.`,
 		Example: "  todod events\n  todod events --output json | jq .node",
