@@ -38,6 +38,31 @@ func TestDraftsFollowTheirToDo(t *testing.T) {
 	waitStored(t, node, "Summer%20holidays%20by%20the%20sea", "title", "Milk|Trip|Pack the tent")
 }
 
+// A list that was made offline has no id yet. Its drafts are still found once it has one.
+func TestDraftInANewList(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	add(t, node, "home", "Milk")
+	b := open(t, node, "/list/home")
+	b.waitRows("Milk")
+	b.setOffline(true)
+	b.followLink("/list/trip")
+	b.addLine("Pack")
+	b.clickOn(rowJS("Pack") + `?.querySelector("a")`)
+	b.click("aside .draft")
+	b.write("The tent")
+	b.click(factButton("date"))
+	b.click(wordsInput)
+	b.write("next Fri")
+	b.setOffline(false)
+	waitStored(t, node, "trip", "title", "Pack")
+
+	b.visit("/list/trip/1")
+	b.waitValue("aside .draft", "The tent")
+	b.click(factButton("date"))
+	b.waitValue(wordsInput, "next Fri")
+}
+
 // A reload saves a draft at once. It must not overtake the waiting change on which it builds.
 func TestDraftWaitsForEarlierChanges(t *testing.T) {
 	t.Parallel()

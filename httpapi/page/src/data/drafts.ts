@@ -18,8 +18,11 @@ const maxAge = 30 * 86_400_000; // ms; the field of a draft may be gone
 const keyInTab = (key: string): string => `draft ${untrack(signedInAs)} ${key}`; // as release 0.3.0 writes it
 
 /** draftKey names a field of a to-do. It stays the same when the to-do gets its id or its list gets another name. */
-export const draftKey = (field: string, e: Entry): string =>
-  `${field} ${untrack(lists).get(e.list)?.id ?? e.list}/${e.uid ?? e.id}`;
+export function draftKey(field: string, e: Entry): string {
+  const keyIn = (list: string): string => `${field} ${list}/${e.uid ?? e.id}`;
+  const byName = keyIn(e.list); // a new list has no id yet, and its drafts keep this key
+  return readDraft(byName) ? byName : keyIn(untrack(lists).get(e.list)?.id ?? e.list);
+}
 
 /** The drafts that localStorage did not take, because it is blocked or full. */
 export const memory: Map<string, Draft | undefined> = new Map();
