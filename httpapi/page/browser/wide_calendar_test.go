@@ -165,6 +165,7 @@ func TestMonthNamesItsToDos(t *testing.T) {
 // carry presses the mouse on an element and moves it to another. It returns the function that releases it.
 func (b *tab) carry(from, to string) (release func()) {
 	b.t.Helper()
+	b.waitIdle(false) // rows begin to glide one frame after a change, and the press could hit a neighbour
 	toX, toY := b.centre(to)
 	x, y := b.centre(from)
 	b.mouseAt(input.DispatchMouseEventTypeMouseMoved, x, y)
