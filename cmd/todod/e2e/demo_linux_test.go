@@ -69,13 +69,18 @@ func startTryout(t *testing.T, args string, terminal bool) *tryout {
 	return r
 }
 
-// demoPrompt is what the demo prints at a pause. No line feed follows it.
-const demoPrompt = "Enter to continue, Ctrl-C to end "
+// The demo and the lab print these prompts when they wait for a line. No line feed follows a prompt.
+const (
+	demoPrompt = "Enter to continue, Ctrl-C to end "
+	labPrompt  = "> "
+)
 
-// linesAndPrompts splits like bufio.ScanLines, and also ends a line after demoPrompt.
+// linesAndPrompts splits like bufio.ScanLines, and also ends a line after a prompt.
 func linesAndPrompts(data []byte, atEOF bool) (advance int, token []byte, err error) {
-	if strings.HasPrefix(string(data), demoPrompt) {
-		return len(demoPrompt), data[:len(demoPrompt)], nil
+	for _, prompt := range []string{demoPrompt, labPrompt} {
+		if strings.HasPrefix(string(data), prompt) {
+			return len(prompt), data[:len(prompt)], nil
+		}
 	}
 	return bufio.ScanLines(data, atEOF)
 }
@@ -208,11 +213,12 @@ func TestE2EClosedOutput_Slow(t *testing.T) {
 	for _, c := range []struct {
 		args          string
 		begins, later string // two lines of the output
+		typed         string // a command for the lab, which is otherwise silent
 		code          int
 	}{
-		{"demo --web --no-pause", "Three nodes", "acknowledged so far", 1},
-		{"demo --lab --web", "Open the lab", "committed", 0},
-		{"bench --nodes 1 --lists 1 --conns 1 --rate 20 --duration 3s", "starting", "load for", 1},
+		{"demo --web --no-pause", "Three nodes", "acknowledged so far", "", 1},
+		{"demo --lab --web", "Open the lab", "committed", "put leader milk\n", 0},
+		{"bench --nodes 1 --lists 1 --conns 1 --rate 20 --duration 3s", "starting", "load for", "", 1},
 	} {
 		t.Run(c.args+" in a pipe", func(t *testing.T) {
 			r := startTryout(t, c.args, false)
@@ -223,7 +229,10 @@ func TestE2EClosedOutput_Slow(t *testing.T) {
 			r := startTryout(t, strings.Replace(c.args, "3s", "1h", 1), true)
 			r.await(c.begins)
 			r.process.Signal(syscall.SIGPIPE)
-			r.press("put leader milk\n") // only the lab reads it
+			if c.typed != "" {
+				r.await("^" + labPrompt) // an earlier echo would put the prompt on the line of the answer
+				r.press(c.typed)
+			}
 			r.await(c.later)
 			must(t, r.screen.Close())
 			r.wantCleanEnd(c.code)
