@@ -33,4 +33,8 @@ func (w watchedWriter) Write(p []byte) (int, error) {
 }
 
 // IgnoreStopSignals keeps signals from interrupting the cleanup at the end of a command.
-func IgnoreStopSignals() { signal.Ignore(os.Interrupt, syscall.SIGTERM, syscall.SIGHUP) }
+// It catches and drops them, because a signal that arrives during a call of signal.Ignore can kill the process.
+func IgnoreStopSignals() {
+	dropped := make(chan os.Signal, 1)
+	signal.Notify(dropped, os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
+}
