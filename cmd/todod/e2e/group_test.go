@@ -173,7 +173,13 @@ func (a response) problem() api.Problem {
 }
 
 // client is shared by all tests. Its connections are kept per node, as a real client's are.
-var client = &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 64, DisableCompression: true}}
+var client = &http.Client{Transport: &http.Transport{
+	MaxIdleConnsPerHost: 64,
+	DisableCompression:  true,
+	// Go keeps a connection that it dialled and did not need, and a node closes such a connection after 5 s. A request
+	// that took it at that moment would fail, so the client closes it earlier.
+	IdleConnTimeout: 3 * time.Second,
+}}
 
 // request sends one request and reads the whole answer.
 func (n *node) request(ctx context.Context, method, path, body string, header ...string) (response, error) {
