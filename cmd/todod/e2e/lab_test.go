@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -100,7 +101,34 @@ func (l *lab) do(command string) labStep {
 		must(l.t, res.Body.Close())
 		step.logs[id] = log
 	}
+	step.awaitLoggedElection()
 	return step
+}
+
+// awaitLoggedElection waits until the winner of the step's election, if any, has the election in its log file. A node
+// writes that file in the background, and the next command may kill the node.
+func (s labStep) awaitLoggedElection() {
+	found := regexp.MustCompile(`(n\d) leads in term (\d+), with the votes`).FindStringSubmatch(s.answer)
+	if found == nil {
+		return
+	}
+	winner, term := found[1], found[2]
+	victory := regexp.MustCompile(`"became leader".* term=` + term + `\b`)
+	waitFor(s.t, winner+" to log its victory in term "+term, func() error {
+		if !victory.Match(s.logFile(winner)) {
+			return errors.New("its log file lacks the line")
+		}
+		return nil
+	})
+}
+
+// logFile returns all that a node has logged.
+func (s labStep) logFile(id string) []byte {
+	files, err := filepath.Glob(filepath.Join(s.tmp, "*", id+".log"))
+	s.want(err == nil && len(files) == 1, id+" has one log file")
+	logged, err := os.ReadFile(files[0])
+	must(s.t, err)
+	return logged
 }
 
 // end closes the lab's input, and checks that no node and no file is left.
@@ -259,12 +287,8 @@ func checkWinner(old api.RaftLog, s labStep) {
 // shortcut returns the reason that the leader has logged for starting its election early, or "".
 func (s labStep) shortcut() string {
 	leader := s.leader()
-	files, err := filepath.Glob(filepath.Join(s.tmp, "*", leader.ID+".log"))
-	s.want(err == nil && len(files) == 1, "the leader has one log file")
-	logged, err := os.ReadFile(files[0])
-	must(s.t, err)
 	line := regexp.MustCompile(fmt.Sprintf(`starting an election.* reason="(.*)" term=%d\b`, leader.Term-1))
-	if m := line.FindSubmatch(logged); m != nil {
+	if m := line.FindSubmatch(s.logFile(leader.ID)); m != nil {
 		return string(m[1])
 	}
 	return ""
