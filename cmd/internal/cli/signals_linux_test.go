@@ -27,7 +27,7 @@ func TestHangUpAtTheStartOfTheCleanup(t *testing.T) {
 	}
 }
 
-// beginCleanupDuringHangUps takes the steps of demo and bench, while SIGHUP arrives without a pause.
+// beginCleanupDuringHangUps handles signals as demo and bench do, while a goroutine sends SIGHUP in a loop.
 func beginCleanupDuringHangUps(ctx context.Context) {
 	untilHangUp, _, stop := WatchOutput(ctx, io.Discard)
 	defer stop()

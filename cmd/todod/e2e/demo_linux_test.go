@@ -213,7 +213,7 @@ func TestE2EClosedOutput_Slow(t *testing.T) {
 	for _, c := range []struct {
 		args          string
 		begins, later string // two lines of the output
-		typed         string // a command for the lab, which is otherwise silent
+		input         string // a line to type at the lab's prompt; empty for the other commands
 		code          int
 	}{
 		{"demo --web --no-pause", "Three nodes", "acknowledged so far", "", 1},
@@ -229,9 +229,9 @@ func TestE2EClosedOutput_Slow(t *testing.T) {
 			r := startTryout(t, strings.Replace(c.args, "3s", "1h", 1), true)
 			r.await(c.begins)
 			r.process.Signal(syscall.SIGPIPE)
-			if c.typed != "" {
-				r.await("^" + labPrompt) // an earlier echo would put the prompt on the line of the answer
-				r.press(c.typed)
+			if c.input != "" {
+				r.await("^" + labPrompt) // with type-ahead, the prompt and the answer would share a line
+				r.press(c.input)
 			}
 			r.await(c.later)
 			must(t, r.screen.Close())

@@ -176,8 +176,8 @@ func (a response) problem() api.Problem {
 var client = &http.Client{Transport: &http.Transport{
 	MaxIdleConnsPerHost: 64,
 	DisableCompression:  true,
-	// Go keeps a connection that it dialled and did not need, and a node closes such a connection after 5 s. A request
-	// that took it at that moment would fail, so the client closes it earlier.
+	// A node closes a connection that has sent nothing for 5 s, and Go's pool can hold such unused connections.
+	// A shorter idle timeout keeps a request from racing with that close.
 	IdleConnTimeout: 3 * time.Second,
 }}
 

@@ -121,7 +121,7 @@ func TestE2EAddresses_Race_Slow(t *testing.T) {
 		{"https://" + open + "/v1/lists", "", 401, "sign in first"},
 		{"http://" + behind + "/v1/lists", "X-Forwarded-For: 198.51.100.1", 401, "sign in first"},
 	})
-	m.terminate() // a node writes its log in the background, and completes it on exit
+	m.terminate() // flushes the log, which a node writes asynchronously
 	if log := m.LastLines(100); strings.Count(log, "ignoring --insecure") != 1 {
 		t.Errorf("the log does not say once that --insecure is ignored:\n%s", log)
 	}

@@ -103,24 +103,24 @@ func (l *lab) do(command string) labStep {
 	return step
 }
 
-// awaitLoggedElection waits until the winner of the step's election, if any, has the election in its log file. A node
-// writes that file in the background, and the next command may kill the node.
+// awaitLoggedElection waits until a leader that was elected in this step has logged "became leader". A node writes its
+// log file asynchronously, and the next command may kill the node.
 func (s labStep) awaitLoggedElection() {
 	found := regexp.MustCompile(`(n\d) leads in term (\d+), with the votes`).FindStringSubmatch(s.answer)
 	if found == nil {
 		return
 	}
 	winner, term := found[1], found[2]
-	victory := regexp.MustCompile(`"became leader".* term=` + term + `\b`)
-	waitFor(s.t, winner+" to log its victory in term "+term, func() error {
-		if !victory.Match(s.logFile(winner)) {
+	becameLeader := regexp.MustCompile(`"became leader".* term=` + term + `\b`)
+	waitFor(s.t, winner+" to log that it leads in term "+term, func() error {
+		if !becameLeader.Match(s.logFile(winner)) {
 			return errors.New("its log file lacks the line")
 		}
 		return nil
 	})
 }
 
-// logFile returns all that a node has logged.
+// logFile returns the contents of a node's log file.
 func (s labStep) logFile(id string) []byte {
 	files, err := filepath.Glob(filepath.Join(s.tmp, "*", id+".log"))
 	s.want(err == nil && len(files) == 1, id+" has one log file")
