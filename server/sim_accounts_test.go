@@ -67,7 +67,7 @@ func (w *world) runGuest() {
 			w.pause()
 		case 1: // the owner revokes the token
 			token := w.guests.currentToken.Load()
-			res, ok := w.retryUntilKnown(func(n *Node) (fsm.Result, error) {
+			res, ok := w.retryUntilKnown(func(n *process) (fsm.Result, error) {
 				revoke := fsm.SignOut{Hash: fsm.HashSecret(secretOf(token))}
 				return n.ChangeAccounts(context.Background(), revoke, fsm.HashSecret(owner))
 			})
@@ -93,13 +93,13 @@ func secretOf(token int64) string { return fmt.Sprint("token ", token) }
 // retryUntilKnown repeats a request at random running nodes until one answers without an error, and records the
 // answer's revision as seen. It returns false if the story ends first, or if the answer is a refusal, which fails the
 // test.
-func (w *world) retryUntilKnown(do func(*Node) (fsm.Result, error)) (res fsm.Result, ok bool) {
+func (w *world) retryUntilKnown(do func(*process) (fsm.Result, error)) (res fsm.Result, ok bool) {
 	for tick.Wait(w.ctx, time.Duration(w.intN(30))*time.Millisecond) {
 		ids := w.running()
 		if len(ids) == 0 {
 			continue
 		}
-		n := w.node(w.pick(ids))
+		n := w.connect(w.pick(ids))
 		if n == nil { // it has just crashed
 			continue
 		}
@@ -124,7 +124,7 @@ func (w *world) retryUntilKnown(do func(*Node) (fsm.Result, error)) (res fsm.Res
 func (w *world) newToken() bool {
 	token := w.guests.currentToken.Load() // a number, from which the secret is derived
 	lifetimeMillis := int64(200 + w.intN(1500))
-	res, ok := w.retryUntilKnown(func(n *Node) (fsm.Result, error) {
+	res, ok := w.retryUntilKnown(func(n *process) (fsm.Result, error) {
 		token++
 		credential := fsm.Credential{
 			Hash: fsm.HashSecret(secretOf(token)), Person: w.guests.person, Token: true, End: lifetimeMillis,
@@ -150,7 +150,7 @@ func (w *world) newToken() bool {
 func (w *world) share(right todo.Right) bool {
 	revBefore := w.newestSeenRev.Load() // the change can only take effect after this revision
 	op := todo.Op{Kind: todo.Share, List: guestList, To: guest, May: right}
-	res, ok := w.retryUntilKnown(func(n *Node) (fsm.Result, error) {
+	res, ok := w.retryUntilKnown(func(n *process) (fsm.Result, error) {
 		return n.Write(context.Background(), todo.Command{Ops: []todo.Op{op}}, asOwner(noIdempotencyKey))
 	})
 
@@ -180,7 +180,7 @@ func (w *world) writeAsGuest(title string) {
 	if len(ids) == 0 || token == 0 { // no node runs, or the guest has no token yet
 		return
 	}
-	n := w.node(w.pick(ids))
+	n := w.connect(w.pick(ids))
 	if n == nil { // it has just crashed
 		return
 	}

@@ -51,7 +51,7 @@ func (w *world) storeBytes(id string) {
 	small, large := string(data[:100]), string(data)
 
 	write := func(cmd todo.Command) (res fsm.Result, acknowledged bool) {
-		n := w.node(id)
+		n := w.connect(id)
 		if n == nil {
 			return res, false
 		}

@@ -182,7 +182,7 @@ func (w *world) write(client int, id, key string, ops []todo.Op) error {
 	var err error
 	maybeApplied := false
 	for tries := 0; ; tries++ {
-		n := w.node(id)
+		n := w.connect(id)
 		if n == nil {
 			if tries == 0 { // a retry keeps the error of the try before, which may have arrived
 				err = fmt.Errorf("%s is down", id)
@@ -276,13 +276,13 @@ func (h *history) observeRev(rev uint64) {
 // linearizability. The read must not see an older revision than any client saw before it. A failed read is not
 // recorded.
 func (w *world) read(client int, id string) {
-	n := w.node(id)
+	n := w.connect(id)
 	if n == nil {
 		return
 	}
 	call := w.logicalClock.Add(1)
 	seenRev := w.newestSeenRev.Load()
-	v, err := n.Read(context.Background(), ReadOptions{Level: Linearizable, Principal: fsm.HashSecret(owner)})
+	v, err := n.read()
 	if err != nil {
 		return
 	}

@@ -24,10 +24,10 @@ const (
 // failoverWays are the ways in which the line "failover" ends a leadership.
 var failoverWays = []string{"crash", "freeze", "restart", "transfer", "power-cut"}
 
-// newDelayedScenario draws a story of random faults that runs on slow disks and links. Its first lines set each node's
-// time for a disk sync and the network's round trip, let some time pass, and force a failover.
-func newDelayedScenario(seed uint64) *scenario {
-	r := rand.New(rand.NewPCG(seed, 3))
+// addDelays makes a story run on slow disks and links. Its first lines then set each node's time for a disk sync and the
+// network's round trip, let some time pass, and force a failover.
+func (s *scenario) addDelays() {
+	r := rand.New(rand.NewPCG(s.seed, 3))
 	drawDelay := func(limit time.Duration) string {
 		if r.IntN(4) == 0 { // some disks and networks stay fast
 			return "0s"
@@ -35,7 +35,6 @@ func newDelayedScenario(seed uint64) *scenario {
 		return fmt.Sprintf("%dms", 1+r.Int64N(limit.Milliseconds()))
 	}
 
-	s := newScenario(seed)
 	syncs := []string{"syncs"}
 	for range s.size {
 		syncs = append(syncs, drawDelay(maxStorySync))
@@ -52,7 +51,6 @@ func newDelayedScenario(seed uint64) *scenario {
 			s.lines[i] = "kill leader at sync 0" // at its next slow sync
 		}
 	}
-	return s
 }
 
 // doForDelays runs a line such as "syncs 0s 150ms 400ms", "trip 200ms" or "failover crash". It returns false for others.
@@ -118,6 +116,7 @@ func (w *world) killDuringSync(id string) {
 // delayWithTrap returns the delay of a node's log, at whose end the step "sync" may kill the node.
 func (w *world) delayWithTrap(id string, disk *fakeDisk) func(syncs int) {
 	return func(syncs int) {
+		w.releaseDuringSync(id)
 		disk.awaitSyncs(syncs)
 		if disk.syncTime.Load() > 0 {
 			w.step(id, "sync")

@@ -57,7 +57,7 @@ func (w *world) hold(key string) {
 	var heldSince time.Time
 	for round := 0; ; round++ {
 		var sent time.Time
-		res, ok := w.retryUntilKnown(func(n *Node) (fsm.Result, error) {
+		res, ok := w.retryUntilKnown(func(n *process) (fsm.Result, error) {
 			sent = time.Now()
 			return n.Write(context.Background(), putCommand(heldList, key, heldTTL), asOwner(noIdempotencyKey))
 		})

@@ -180,18 +180,26 @@ type sentSnapshot struct {
 // leaderSnapshot returns the leader's current snapshot with the request that would install it.
 func (s *sim) leaderSnapshot(t *testing.T) sentSnapshot {
 	t.Helper()
-	g := s.leader().group()
-	if err := g.replica.Flush(); err != nil {
+	snapshot, err := snapshotOf(s.leader().group())
+	if err != nil {
 		t.Fatal(err)
+	}
+	return snapshot
+}
+
+// snapshotOf returns a node's current snapshot, as it would send that in its present term.
+func snapshotOf(g *group) (sentSnapshot, error) {
+	if err := g.replica.Flush(); err != nil {
+		return sentSnapshot{}, err
 	}
 	meta, rc, err := g.replica.Snapshots().Open("replica")
 	if err != nil {
-		t.Fatal(err)
+		return sentSnapshot{}, err
 	}
 	defer rc.Close()
-	data, err := io.ReadAll(rc)
-	if err != nil {
-		t.Fatal(err)
+	data := make([]byte, meta.Size)
+	if _, err := io.ReadFull(rc, data); err != nil {
+		return sentSnapshot{}, err
 	}
 
 	return sentSnapshot{data: data, req: raft.InstallSnapshotRequest{
@@ -205,7 +213,7 @@ func (s *sim) leaderSnapshot(t *testing.T) sentSnapshot {
 		Size:               meta.Size,
 		Configuration:      raft.EncodeConfiguration(meta.Configuration),
 		ConfigurationIndex: meta.ConfigurationIndex,
-	}}
+	}}, nil
 }
 
 // sendTo sends the snapshot to n as from would.

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"todod/fsm"
-	"todod/fsm/todo"
 	"todod/server/internal/tick"
 )
 
@@ -43,7 +42,7 @@ func (st *stream) events() []streamEvent {
 // run collects the events after a rev until ctx ends. It resumes after a restart of its node.
 func (st *stream) run(ctx context.Context, s *sim, since uint64) {
 	for ctx.Err() == nil {
-		if n := s.node(st.node); n != nil {
+		if n := s.connect(st.node); n != nil {
 			since = st.follow(ctx, n, since)
 		}
 		tick.Wait(ctx, 50*time.Millisecond)
@@ -52,10 +51,9 @@ func (st *stream) run(ctx context.Context, s *sim, since uint64) {
 
 // follow collects the changes that the node n applies after the revision since, as a client of its change feed would.
 // It ends when ctx ends or the node fails, and returns the last revision that it got, from which the stream can resume.
-func (st *stream) follow(ctx context.Context, n *Node, since uint64) uint64 {
+func (st *stream) follow(ctx context.Context, n *process, since uint64) uint64 {
 	for {
-		const allLists, maxBytes = "", 1 << 20
-		changes, _, window, err := n.Changes(allLists, since, todo.MaxPage, maxBytes)
+		changes, window, err := n.changes(since)
 		if err != nil {
 			return since
 		}
@@ -68,7 +66,7 @@ func (st *stream) follow(ctx context.Context, n *Node, since uint64) uint64 {
 		st.mu.Unlock()
 
 		if len(changes) == 0 { // block until the node's window, its range of available revisions, has changed
-			if _, err := n.Window(ctx, window); err != nil {
+			if _, err := n.node.Window(ctx, window); err != nil {
 				return since
 			}
 		}
