@@ -196,14 +196,14 @@ func TestLateSnapshotIsIgnored(t *testing.T) {
 			t.Errorf("the state changed from %+v to %+v", before, after)
 		}
 
-		// Once its log is truncated beyond the snapshot, the follower refuses it.
+		// Once its log is truncated beyond the snapshot, the replica still holds those entries, so the answer is the same.
 		add(trailingLogs + 50)
 		if err := follower.group().raft().Snapshot().Error(); err != nil {
 			t.Fatal(err)
 		}
 		before = follower.group().replica.Hash()
-		if oldSnapshot.sendTo(follower, s.leader()) {
-			t.Error("a snapshot older than the log was accepted")
+		if !oldSnapshot.sendTo(follower, s.leader()) {
+			t.Error("a snapshot whose entries the replica holds was refused: the leader could not continue")
 		}
 		if after := follower.group().replica.Hash(); after != before {
 			t.Errorf("the state changed from %+v to %+v", before, after)
