@@ -88,6 +88,11 @@ func TestUpgradeKeepsTheMajority(t *testing.T) {
 		"degraded: n3 backups fail, can lose 0" + two + "\nn3  voter  yes  9000":  1, // n3 is also behind
 		"degraded: n3 down, can lose 0" + two + "\nn3  voter  no  0":              1,
 
+		"degraded: n1 is behind, can lose 0\nversion 5":                                      0, // n1 waits for this upgrade
+		"degraded: n1 is behind, can lose 0\nversion 7, rises once all members are upgraded": 0,
+		"degraded: n1 is behind, can lose 0\nversion 8, rises once all members are upgraded": 1,
+		"degraded: n1 is behind, can lose 0\nversion 10":                                     1,
+
 		"degraded: n3 down since 14:17, can lose 0": 1,
 		"degraded: n3 is behind, can lose 1":        0,
 		"healthy: 1 of 1 node, can lose 0":          0,
