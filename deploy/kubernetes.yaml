@@ -9,6 +9,8 @@
 # Then give the cluster its name, or links lead to a pod:
 #
 #   kubectl exec todod-0 -- /todod setup --proxy 10.0.0.0/8 todo.example.org
+#
+# Read docs/upgrades.md before you change the image. From a release before 0.12.0, the update needs your help.
 apiVersion: v1
 kind: Service
 metadata:
@@ -79,7 +81,7 @@ spec:
             matchLabels: {app: todod}
       containers:
         - name: todod
-          image: todod:0.12.0 # without a tag, each start of a pod would pull the image
+          image: todod:0.13.0 # without a tag, each start of a pod would pull the image
           env:
             - name: TODOD_ID
               valueFrom:
