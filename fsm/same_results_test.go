@@ -16,8 +16,8 @@ import (
 )
 
 const (
-	comparedCommit  = "9884a249" // release 0.11.0
-	comparedVersion = 7          // its highest cluster version
+	comparedCommit  = "025488c1" // release 0.12.0
+	comparedVersion = 8          // its highest cluster version
 )
 
 // TestSameResultsAsRelease applies random logs with a release and with this code. It compares the results and hashes

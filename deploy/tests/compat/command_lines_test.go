@@ -88,17 +88,10 @@ func (s script) run(line string) outcome {
 		varying.ReplaceAllString(stdout.String(), "*"), varying.ReplaceAllString(stderr.String(), "*")}
 }
 
-// A line that works with a release since 0.6.0 has the same output today. One that fails keeps its exit code.
+// A line that works with the latest release has the same output today. One that fails keeps its exit code.
 func TestScriptsDoTheSame(t *testing.T) {
 	t.Parallel()
-	for _, old := range []release{format6, release070, release080, release090, format7, latest} {
-		t.Run(string(old), func(t *testing.T) { scriptsDoTheSame(t, old) })
-	}
-}
-
-func scriptsDoTheSame(t *testing.T, old release) {
-	skipWithout(t, old)
-	lines, before, now := commandLines(t), newScript(t, old), newScript(t, current)
+	lines, before, now := commandLines(t), newScript(t, latest), newScript(t, current)
 	outcomes := make(chan outcome, len(lines))
 	var ahead sync.WaitGroup
 	t.Cleanup(ahead.Wait)
@@ -121,11 +114,4 @@ func scriptsDoTheSame(t *testing.T, old release) {
 	if worked < 250 {
 		t.Errorf("only %d of %d lines worked", worked, len(lines))
 	}
-}
-
-func TestKeysNameToDosOfRelease5(t *testing.T) {
-	t.Parallel()
-	p, n := newPerson(t), start(t, format5, 1)[0]
-	p.call(n, "PUT", "/v1/lists/work/keys/gh-12", `{"title":"Crash"}`)
-	wantIn(t, p.todo(current, "done work key:gh-12 --server "+n.HTTP), "done: Crash")
 }

@@ -1,7 +1,7 @@
 //go:build compat
 
-// Package compat_test runs the released programs beside those of this checkout. It needs the git history, so only
-// `make compat` runs it.
+// Package compat_test opens the data of all releases with this checkout, and runs the programs of the latest release
+// beside it. It needs the git history, so only `make compat` runs it.
 package compat_test
 
 import (
@@ -37,6 +37,7 @@ const (
 	format5 release = "775bee64"
 	format6 release = "c0264993"
 	format7 release = "06bdd87a" // 0.10.0
+	format8 release = "025488c1" // 0.12.0
 	current release = "current"
 
 	// These releases have format 6 too.
@@ -47,28 +48,25 @@ const (
 	// This release has format 7 too.
 	release0110 release = "9884a249"
 
-	latest = release0110
+	latest = format8
 )
 
 var (
 	// formats has the first release of each format, at the index of its cluster version.
-	formats  = []release{format0, format1, format2, format3, format4, format5, format6, format7}
+	formats  = []release{format0, format1, format2, format3, format4, format5, format6, format7, format8}
 	releases = selectReleases()
-	// clusterReleases can share a cluster with this checkout, which format 0 cannot.
-	clusterReleases = slices.DeleteFunc(slices.Clone(releases), func(r release) bool { return r == format0 })
 
 	root, _               = filepath.Abs("../../..")
 	cacheDir, errCacheDir = os.UserCacheDir()
 )
 
-// selectReleases returns the releases of this run, oldest first. Usually they are the latest release, and the last
-// one with a lower cluster version.
+// selectReleases returns the releases of this run, oldest first. Usually they are 0.1.0, 0.5.0 and the latest one.
 func selectReleases() []release {
 	if os.Getenv("ALL_RELEASES") == "" {
-		return []release{release090, latest}
+		return []release{format1, format5, latest}
 	}
 	upToFormat6 := formats[:format7.version()]
-	return slices.Concat(upToFormat6, []release{release070, release080, release090, format7, release0110})
+	return slices.Concat(upToFormat6, []release{release070, release080, release090, format7, release0110, format8})
 }
 
 // skipWithout skips a test if this run leaves out its release.
@@ -80,7 +78,6 @@ func skipWithout(t *testing.T, r release) {
 }
 
 const (
-	apidiff  = "golang.org/x/exp/cmd/apidiff@v0.0.0-20261121134650-e1094eeca1b5"
 	patience = 2 * time.Minute
 	password = "a long and secret password"
 )
@@ -108,8 +105,8 @@ func (r release) path(name string) string {
 	return filepath.Join(cacheDir, "todod", "compat", string(r)+"-"+runtime.Version(), name)
 }
 
-// buildScript takes the clone, the commit, the target folder and apidiff. It compiles todod's own packages without
-// optimisation, which halves the compiler's work. apidiff reuses them, because the flags are in GOFLAGS.
+// buildScript takes the clone, the commit and the target folder. It compiles todod's own packages without optimisation,
+// which halves the compiler's work.
 const buildScript = `
 	src=$(mktemp -d)
 	trap 'rm -rf "$src"' EXIT
@@ -117,8 +114,7 @@ const buildScript = `
 	cd "$src"
 	export GOGC=400 GOFLAGS="$(go env GOFLAGS) '-gcflags=todod/...=-N -l -dwarf=false'"
 	go build -ldflags=-s -o "$2/" ./cmd/todod ./cmd/todo
-	go run "$3" -m -w api todod
-	mv api "$2"`
+	touch "$2/built"`
 
 // buildAll builds this checkout and the releases. Two releases compile at a time, because one often leaves a core idle.
 func buildAll() error {
@@ -136,15 +132,15 @@ func buildAll() error {
 	return builds.Wait()
 }
 
-// build builds the programs of a release from the history, and records its exported Go names.
+// build builds the programs of a release from the history.
 func (r release) build() error {
-	if _, err := os.Stat(r.path("api")); err == nil {
+	if _, err := os.Stat(r.path("built")); err == nil {
 		return nil
 	}
 	if exec.Command("git", "cat-file", "-e", string(r)).Run() != nil {
 		return fmt.Errorf("commit %s is not in this clone: run 'git fetch --unshallow'", r)
 	}
-	cmd := exec.Command("sh", "-ec", buildScript, root, string(r), r.path(""), apidiff)
+	cmd := exec.Command("sh", "-ec", buildScript, root, string(r), r.path(""))
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("build %s: %w\n%s", r, err, out)
 	}
@@ -243,6 +239,21 @@ func restart(t *testing.T, n *localnode.Node, r release, args ...string) {
 	n.Program = r.path("todod")
 	check(t, n.Start(args...))
 	check(t, n.Ready(soon(t)))
+}
+
+// upgradeAll stops all nodes, starts them with this checkout, and waits until they serve.
+func upgradeAll(t *testing.T, nodes []*localnode.Node) {
+	t.Helper()
+	for _, n := range nodes {
+		check(t, n.Stop(soon(t)))
+	}
+	for _, n := range nodes {
+		n.Program = current.path("todod")
+		check(t, n.Start())
+	}
+	for _, n := range nodes {
+		check(t, n.Ready(soon(t)))
+	}
 }
 
 // person is somebody with a home folder and, once there are accounts, a token.

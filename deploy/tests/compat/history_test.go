@@ -72,8 +72,7 @@ func (u *upgrade) startPuts() (stop func()) {
 // Version 6 stores the history in another layout than 0.5.0 does.
 func TestHistoryAcrossTheUpgrade(t *testing.T) {
 	t.Parallel()
-	u := &upgrade{t: t, nodes: start(t, format5, 3, "--mark-interval", "1s")}
-	u.ann, u.bob = u.addPerson("ann"), u.addPerson("bob")
+	u := startUpgrade(t, format5)
 	n1, n2, n3 := u.nodes[0], u.nodes[1], u.nodes[2]
 	var calm []api.Entry
 	for i := range 11 {
@@ -84,13 +83,8 @@ func TestHistoryAcrossTheUpgrade(t *testing.T) {
 	stop := u.startPuts()
 	defer stop()
 
-	for _, n := range u.nodes {
-		u.settle(format5.version())
-		restart(t, n, current)
-	}
-	for _, n := range u.nodes {
-		waitFor(t, "the new version", func() bool { return u.cluster(n).GroupVersion > format5.version() })
-	}
+	u.settle(format5.version())
+	upgradeAll(t, u.nodes)
 	puts := &u.writers[0].acked
 	atRise := puts.Load()
 	waitFor(t, "puts at the new version", func() bool { return puts.Load() > atRise+40 || t.Failed() })

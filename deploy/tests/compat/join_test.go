@@ -63,50 +63,38 @@ func TestJoinIsRepeatedInAMixedCluster(t *testing.T) {
 	}
 }
 
-// A leader of 0.8.0 takes every request with a member's key for a retry. So the image of an unused machine must bring a new key.
+// The image of an unused machine brings a new key, so the leader does not take its join for a retry of the member's.
 func TestUnusedImageReplacesItsMemberUnderAnOlderLeader(t *testing.T) {
 	t.Parallel()
-	for _, old := range []release{release080, release090, format7, latest} {
-		t.Run(string(old), func(t *testing.T) { unusedImageReplacesItsMember(t, old) })
-	}
-}
-
-func unusedImageReplacesItsMember(t *testing.T, old release) {
-	p, leader := newPerson(t), start(t, old, 2)[0]
+	p, leader := newPerson(t), start(t, latest, 2)[0]
 	lead(t, leader)
 	p.call(leader, "POST", "/v1/lists/home/entries", `{"title":"Milk"}`)
 
-	n := newNode(t, old, "n3")
-	restart(t, n, old)
+	n := newNode(t, latest, "n3")
+	restart(t, n, latest)
 	rollBack := takeImage(t, n)
-	restart(t, n, old)
-	p.run(0, old, "todod", "join", leader.HTTP, "--server", n.HTTP)
+	restart(t, n, latest)
+	p.run(0, latest, "todod", "join", leader.HTTP, "--server", n.HTTP)
 	waitVersion(t, leader, 3)
 	memberKey := readFile(t, n, "node.key")
 
 	rollBack()
 	restart(t, n, current)
-	printed := p.run(0, old, "todod", "token", "--replace", n.ID, socket(leader))
+	printed := p.run(0, latest, "todod", "token", "--replace", n.ID, socket(leader))
 	p.run(0, current, "todod", "join", regexp.MustCompile(`todod\d-\w+`).FindString(printed), "--server", n.HTTP)
 	waitVersion(t, leader, 3)
 	if readFile(t, n, "node.key") == memberKey {
 		t.Error("the image has joined with the key of the old member, want a new key")
 	}
 
-	restart(t, n, old)
+	restart(t, n, latest)
 	wantIn(t, p.call(n, "GET", "/v1/lists/home/entries?consistency=linearizable", ""), "Milk")
 }
 
 // The image has the answer to its join and no log. It must not vote as the member that the original became.
 func TestImageWithoutALogExitsUnderAnOlderLeader(t *testing.T) {
 	t.Parallel()
-	for _, old := range []release{release080, release090, format7, latest} {
-		t.Run(string(old), func(t *testing.T) { imageWithoutALogExits(t, old) })
-	}
-}
-
-func imageWithoutALogExits(t *testing.T, old release) {
-	leader := start(t, old, 2)[0]
+	leader := start(t, latest, 2)[0]
 	lead(t, leader)
 
 	n := newNode(t, current, "n3")
@@ -124,6 +112,18 @@ func imageWithoutALogExits(t *testing.T, old release) {
 	if err != nil || code != 73 {
 		t.Errorf("the image has ended with %d and %v, want exit code 73:\n%s", code, err, n.LastLines(8))
 	}
+}
+
+func TestJoinCommandOfTheLatestRelease(t *testing.T) {
+	t.Parallel()
+	p, member := newPerson(t), start(t, current, 1)[0]
+	p.call(member, "POST", "/v1/lists/home/entries", `{"title":"Milk"}`)
+	n := newNode(t, current, "n2")
+	restart(t, n, current)
+
+	token := regexp.MustCompile(`todod\d-\w+`).FindString(p.run(0, latest, "todod", "token", "--server", member.HTTP))
+	wantIn(t, p.run(0, latest, "todod", "join", token, "--server", n.HTTP), "n2 joined the cluster")
+	wantIn(t, p.todo(latest, "ls home --server "+n.HTTP), "Milk")
 }
 
 // waitVoters waits until a node sees a number of voters, whatever the version of its cluster.

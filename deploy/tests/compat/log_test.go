@@ -22,19 +22,15 @@ func segments(t *testing.T, n *localnode.Node) []string {
 	return files
 }
 
-// With --hold-version, a node changes between 0.3.0 and this release, after clean stops and crashes. 0.3.0 does not know the manifest
-// of the log. What it does to the segments must not look like damage later, and real damage must still be found.
-func TestLogChangesHands(t *testing.T) {
+// 0.3.0 does not know the manifest of the log. What its stops and crashes do to the segments must not look like damage
+// after the upgrade, and real damage must still be found.
+func TestLogOfRelease3Opens(t *testing.T) {
 	t.Parallel()
 	n, p := start(t, format3, 1)[0], newPerson(t)
 	var titles []string
 	run := func(r release, crash bool) {
 		t.Helper()
-		if r == current {
-			restart(t, n, r, "--hold-version")
-		} else {
-			restart(t, n, r)
-		}
+		restart(t, n, r)
 		wantIn(t, p.call(n, "GET", "/v1/lists/home/entries", ""), titles...)
 		titles = append(titles, fmt.Sprint("run ", len(titles)+1, " of ", r))
 		p.call(n, "POST", "/v1/lists/home/entries", `{"title":"`+titles[len(titles)-1]+`"}`)
@@ -54,38 +50,31 @@ func TestLogChangesHands(t *testing.T) {
 		check(t, os.Truncate(path, int64(end)))
 	}
 	p.call(n, "POST", "/v1/lists/home/entries", `{"title":"first"}`)
-	for _, crash := range []bool{false, true} {
-		run(current, crash)
-		run(format3, crash)
-	}
-	cutAtTheEnd()
-	run(current, true)
-
 	run(format3, true)
 	cutAtTheEnd()
 	run(format3, false) // it appends to the short file, and then begins another one
 	for len(segments(t, n)) < 2 {
 		p.call(n, "POST", "/v1/lists/home/entries/1/attachments?name=photo", strings.Repeat("photo", 1<<20), "Content-Type", "application/octet-stream")
 	}
-	run(current, true)
 	run(format3, true)
+	cutAtTheEnd()
+	run(current, true)
 	run(current, true)
 	p.run(0, current, "todod", "verify", "--data", n.Data)
-	p.run(0, format3, "todod", "verify", "--data", n.Data)
 
 	cutAtTheEnd()
 	wantIn(t, p.run(78, current, "todod", "verify", "--data", n.Data), "log is damaged", "todod recover")
 }
 
-// A node is upgraded, rolled back and upgraded again. 0.5.0 announces no snapshot, so a log that ends before its replica passes
-// after it has run. It is damage once this release has written to the log.
+// 0.5.0 announces no snapshot, so a log that ends before its replica passes after it has run. It is damage once this
+// release has written to the log.
 func TestLogMayEndEarlyOnlyAfterAnOlderRelease(t *testing.T) {
 	t.Parallel()
 	n, p := start(t, format5, 1)[0], newPerson(t)
 	// run leaves a replica that has a new write, and a log that has lost it. It returns the folder with them.
 	run := func(r release) (data string) {
 		t.Helper()
-		restart(t, n, r, "--hold-version")
+		restart(t, n, r)
 		p.call(n, "POST", "/v1/lists/home/entries", `{"title":"before"}`)
 		data = t.TempDir()
 		check(t, os.CopyFS(filepath.Join(data, n.ID, "log"), os.DirFS(filepath.Join(n.Data, n.ID, "log"))))
@@ -102,8 +91,6 @@ func TestLogMayEndEarlyOnlyAfterAnOlderRelease(t *testing.T) {
 		}
 		return data
 	}
-	for range 2 {
-		p.run(0, current, "todod", "verify", "--data", run(format5))
-		wantIn(t, p.run(78, current, "todod", "verify", "--data", run(current)), "log has lost its end", "todod recover")
-	}
+	p.run(0, current, "todod", "verify", "--data", run(format5))
+	wantIn(t, p.run(78, current, "todod", "verify", "--data", run(current)), "log has lost its end", "todod recover")
 }

@@ -28,8 +28,8 @@ func TestBackupWithAShareFromBeforeAccounts(t *testing.T) {
 			check(t, os.WriteFile(filepath.Join(p.home, "old.backup"), []byte(p.call(nodes[0], "GET", "/v1/backup", "")), 0o600))
 			wantIn(t, p.run(1, old, "todod", "restore", "old.backup", "--server", nodes[0].HTTP), "a share cannot be read")
 
+			upgradeAll(t, nodes)
 			upgraded := nodes[2]
-			restart(t, upgraded, current)
 			want(upgraded)
 			status, refusal := p.try(upgraded, "PUT", "/v1/lists/home/shares/eve", `{"may":"read"}`)
 			wantIn(t, refusal, "no accounts")
@@ -44,7 +44,7 @@ func TestBackupWithAShareFromBeforeAccounts(t *testing.T) {
 			for _, n := range nodes {
 				want(n)
 			}
-			p.run(0, old, "todod", "backup", "again.backup", "--server", nodes[0].HTTP)
+			p.run(0, current, "todod", "backup", "again.backup", "--server", nodes[0].HTTP)
 
 			fresh := start(t, current, 1)[0]
 			p.run(0, current, "todod", "restore", "old.backup", "--server", fresh.HTTP)
