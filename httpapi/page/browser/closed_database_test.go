@@ -9,6 +9,9 @@ import (
 	"github.com/chromedp/chromedp/kb"
 )
 
+// databasesJS finds the names of the browser's databases.
+const databasesJS = `indexedDB.databases().then((all) => all.map((db) => db.name).sort())`
+
 // watchDatabasesJS collects the page's connections. While window.refuses is set, opening fails.
 const watchDatabasesJS = `window.connections = [];
 	const plainOpen = IDBFactory.prototype.open;

@@ -38,10 +38,10 @@ func TestFrenchAndSpanishLines(t *testing.T) {
 	}
 }
 
-// Below cluster version 4, a French page shows French dates and reads them back, and sends typed lines as English. 3 March 2040 is a Saturday.
-func TestLanguageThatTheNodeDoesNotParse(t *testing.T) {
+// A French page shows French dates and reads them back. 3 March 2040 is a Saturday.
+func TestFrenchDatesAreReadBack(t *testing.T) {
 	t.Parallel()
-	node := start(t, 1, func(n *localnode.Node) { n.Args = append(n.Args, "--hold-version") })[0]
+	node := start(t, 1)[0]
 	b := open(t, node, "/docs")
 	b.setLanguage("fr-FR")
 	b.visit("/list/maison")
@@ -54,7 +54,7 @@ func TestLanguageThatTheNodeDoesNotParse(t *testing.T) {
 	b.waitFact("date", far("sam. 3 mars 2040, 9:00"))
 	for _, c := range [][2]string{
 		{far("sam. 3 mars 2040, 10:00"), far("sam. 3 mars 2040, 10:00")},
-		{far("mar. 6 mars 2040, 11:00"), far("mar. 6 mars 2040, 11:00")}, // the node would read "mar" as March
+		{far("mar. 6 mars 2040, 11:00"), far("mar. 6 mars 2040, 11:00")}, // in English, "mar" is March
 		{far("1 août 2040"), far("mer. 1 août 2040, 11:00")},
 		{far("2 Aug 2040"), far("jeu. 2 août 2040, 11:00")},
 	} {

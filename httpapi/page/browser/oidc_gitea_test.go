@@ -124,10 +124,6 @@ func TestSharedBrowserAtGitea(t *testing.T) {
 	must(t, os.WriteFile(trusted, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: gitea.Certificate().Raw}), 0o600))
 	h := &providerHome{t: t, nodes: start(t, 1, func(n *localnode.Node) { n.Env = append(n.Env, "SSL_CERT_FILE="+trusted) })}
 	h.address = "http://" + h.nodes[0].HTTP
-	waitFor(t, "true", func() string {
-		c, err := h.nodes[0].Cluster(t.Context())
-		return fmt.Sprint(err == nil && c.GroupVersion == c.Reads)
-	})
 	setAddress(t, h.nodes[0], h.address)
 	h.invitation("ann")
 	id, secret := giteaClient(t, gitea, h.address+returnPath)

@@ -98,10 +98,6 @@ func newProviderHome(t *testing.T) *providerHome {
 	h.issuer, h.stopProvider = startProvider(t, h.address+returnPath)
 	h.nodes = start(t, 3, func(n *localnode.Node) { n.Args = append(n.Args, "--private-targets") })
 	proxy.Start()
-	waitFor(t, "true", func() string {
-		c, err := h.nodes[2].Cluster(t.Context())
-		return fmt.Sprint(err == nil && c.GroupVersion >= 3)
-	})
 	setAddress(t, h.nodes[2], h.address)
 	return h
 }

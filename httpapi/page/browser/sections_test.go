@@ -229,15 +229,6 @@ func TestSections(t *testing.T) {
 		b.wait(`document.activeElement.closest('[data-section="A"] ` + cardOf("long", 1020) + `')`)
 	})
 
-	step("a cluster at version 1 gets no sections", func(t *testing.T) {
-		old := start(t, 1, func(n *localnode.Node) { n.Args = append(n.Args, "--hold-version") })[0]
-		add(t, old, "home", "Milk")
-		b := open(t, old, "/list/home?by=board")
-		b.waitSections(":Milk")
-		b.click(".new-section")
-		b.waitText(".toasts", "upgrade")
-	})
-
 	step("a reader moves nothing", func(t *testing.T) {
 		b.eval(`fetch("/v1/lists/keys/shares/ann", {method: "PUT", headers: {"Content-Type": "application/json"}, body: '{"may":"read"}'})`)
 		ann := tabs["ann"]

@@ -45,8 +45,7 @@ func signIn(t testing.TB, browser context.Context, origin string, nodes []*local
 // The page stores a newcomer's default reminder first, so a test may change that afterwards.
 func (b *tab) waitOwnZone() {
 	b.t.Helper()
-	const settled = `fetch("/v1/preferences").then(async (r) => Boolean((await r.json()).tz) ||
-		Number(r.headers.get("Todod-Cluster-Version")) < 2)`
+	const settled = `fetch("/v1/preferences").then(async (r) => Boolean((await r.json()).tz))`
 	waitFor(b.t, "true", func() string { return b.eval(settled) })
 }
 

@@ -49,7 +49,7 @@ func TestTicks(t *testing.T) {
 
 	run("tick and untick offline", "cat", []map[string]any{repeating("Feed", 0, "DAILY")}, func(t *testing.T, b *tab, want func(string, string)) {
 		b.followLink("/list/cat?by=done")
-		b.waitText("main", "Nothing is done yet.") // it shows once a node has answered, and so told its version
+		b.waitText("main", "Nothing is done yet.") // it shows once a node has answered
 		b.followLink("/list/cat")
 		b.setOffline(true)
 		tick := fmt.Sprintf(`document.querySelector(%q).click()`, boxOf("Feed"))
@@ -255,16 +255,15 @@ func TestChangesOfTheReleasedPage(t *testing.T) {
 		].forEach((c, n) => tx.objectStore("changes").put({key: key(n), n: 1e12 + n, at: new Date().toISOString(), says: "", ...c}, key(n)));
 		tx.oncomplete = done;
 	})`)
-	// The page also has to do without what Firefox 120, iPhones and a cluster of version 1 lack.
+	// The page also has to do without what Firefox 120 and iPhones lack.
 	devTools(b, page.AddScriptToEvaluateOnNewDocument, page.AddScriptToEvaluateOnNewDocumentParams{Source: `
 		delete AbortSignal.any;
 		delete window.Notification;
 		delete HTMLInputElement.prototype.showPicker;
 		navigator.standalone = false;
-		const send = fetch, get = Headers.prototype.get;
-		Headers.prototype.get = function (name) { return name === "Todod-Cluster-Version" ? null : get.call(this, name) };
+		const send = fetch;
 		window.sent = [];
-		window.fetch = (url, init) => (init?.headers?.["Idempotency-Key"] && sent.push(init.headers["Idempotency-Key"] + init.body, url, ...Object.keys(init.headers)), send(url, init));`})
+		window.fetch = (url, init) => (init?.headers?.["Idempotency-Key"] && sent.push(init.headers["Idempotency-Key"] + init.body), send(url, init));`})
 	b.visit("/list/home/1")
 	b.waitQueue(0)
 	waitFor(t, "1|<nil>|3", func() string { return stored(t, node, "home", "priority") })
@@ -279,9 +278,6 @@ func TestChangesOfTheReleasedPage(t *testing.T) {
 	b.eval(query("aside.details") + ".focus()") // the key for the date works only there or in a row
 	b.setDate(day(3))
 	waitFor(t, "<nil>|"+day(3)+"|<nil>", func() string { return stored(t, node, "home", "date") })
-	if got := b.eval(`sent`); strings.Contains(got, "scope") || strings.Contains(got, "Todod-Lists") {
-		t.Errorf("sent to a cluster of version 1: %s", got)
-	}
 
 	b.click(factButton("date"))
 	b.centre(".when-stepper b")

@@ -53,7 +53,7 @@ const follows: [name: string, then: [string, List][], now: [string, List][], wan
   ["both lists were renamed", [list("home", "a"), list("work", "b")], [list("flat", "a"), list("job", "b")], "flat job"],
   ["a new list has the old name", [list("home", "a"), list("work", "b")], [list("flat", "a"), list("home", "c"), list("work", "b")], "flat work"],
   ["a list is gone", [list("home", "a"), list("work", "b")], [list("work", "b")], "home work"],
-  ["older nodes send no ids", [list("home"), list("work")], [list("flat"), list("work")], "home work"],
+  ["the ids are unknown", [list("home"), list("work")], [list("flat"), list("work")], "home work"],
 ];
 for (const [name, then, now, want] of follows) {
   test(`follows: ${name}`, () => {
@@ -89,18 +89,17 @@ for (const [name, edit, current, want] of plans) {
   test(`plan: ${name}`, () => assert.deepEqual(plain(planBatch([edit], () => current).commands), want));
 }
 
-test("plan: a tick names the rev that the user saw only to a cluster of version 4", () => {
-  const sent = (edit: Edit, version: number) => plain(planBatch([edit], () => weekly, version).commands[0]).seen_rev;
-  assert.equal(sent({ ...tick, seen: 5 }, 4), 5);
-  assert.equal(sent({ ...tick, seen: 5 }, 3), undefined);
-  assert.equal(sent({ ...tick, seen: 5, old: undefined }, 4), undefined); // the user has insisted
-  assert.equal(sent(tick, 4), undefined); // release 0.3.0 has saved it
+test("plan: a tick names the rev that the user saw", () => {
+  const sent = (edit: Edit) => plain(planBatch([edit], () => weekly).commands[0]).seen_rev;
+  assert.equal(sent({ ...tick, seen: 5 }), 5);
+  assert.equal(sent({ ...tick, seen: 5, old: undefined }), undefined); // the user has insisted
+  assert.equal(sent(tick), undefined); // release 0.3.0 has saved it
 });
 
 test("plan: a suggestion is sent although its to-do seems open", () => {
   const edit: Edit = { op: "patch", list: "home", id: 1, set: { done: false }, old: { done: true } };
-  assert.deepEqual(planBatch([edit], () => weekly, 4).commands, []);
-  assert.deepEqual(plain(planBatch([edit], () => weekly, 4, true).commands), [{ ...done, done: false, if_match: '"1.9"' }]);
+  assert.deepEqual(planBatch([edit], () => weekly).commands, []);
+  assert.deepEqual(plain(planBatch([edit], () => weekly, true).commands), [{ ...done, done: false, if_match: '"1.9"' }]);
 });
 
 test("plan: a field in conflict is held back, and the others go out", () => {

@@ -65,7 +65,7 @@ test("waiting changes of sections are shown on the current order", () => {
   assert.deepEqual(shown(up), ["Fridge", "Drinks"]);
 });
 
-test("an older cluster, and a change of an older page, get the whole order", () => {
+test("only a change of an older page sends the whole order", () => {
   assert.deepEqual(listRequest(frozen, true, ""), ["POST", "/v1/lists/shop/sections", { name: "Frozen" }]);
   assert.deepEqual(listRequest(up, true, "?at=T"), ["POST", "/v1/lists/shop/sections/Frozen/place?at=T", { before: "Fridge" }]);
   assert.deepEqual(listRequest(frozen, false, ""), ["PATCH", "/v1/lists/shop", frozen.set]);

@@ -61,7 +61,7 @@ export interface Attachment {
 
 export interface List {
   name: string;
-  id?: string; // it outlasts a rename; older nodes do not send it
+  id?: string; // it outlasts a rename; a list that is not stored yet has none
   entries: number;
   open: number;
   rev: number;
@@ -72,7 +72,7 @@ export interface List {
   view?: "list" | "board";
   tz?: string;
   tz_chosen?: boolean;
-  zone?: string; // tz, or else the owner's; older nodes do not send it
+  zone?: string; // tz, or else the owner's
   shared?: boolean;
   owner?: string; // set on another user's list, whose name is OWNER/NAME
   may?: "read" | "write" | "own"; // the user's access to a shared list
@@ -148,7 +148,7 @@ export interface Problem {
   status: number;
   code: string;
   detail: string;
-  reason?: string; // older nodes send neither reason, field nor command
+  reason?: string;
   field?: string;
   command?: number;
   outcome?: string;

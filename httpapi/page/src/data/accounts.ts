@@ -11,7 +11,7 @@ export interface Person {
   name: string;
   role: "member" | "admin" | "dismissed";
   since: string;
-  display_name?: string; // this and the next two need cluster version 3
+  display_name?: string;
   invited?: boolean;
   newcomer?: boolean;
 }

@@ -40,7 +40,7 @@ export function nextDates(e: () => Entry, isWanted: (stored: Entry) => unknown):
     asked = stored.rev;
     readStored(stored).then(
       (dates) => asked === stored.rev && known.set({ schedule: scheduleOf(stored), dates }),
-      () => (asked = 0), // older nodes lack the route
+      () => (asked = 0), // so that it asks again
     );
   });
   return () => {

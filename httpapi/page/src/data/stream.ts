@@ -6,7 +6,6 @@ import { steady } from "./steady.ts";
 import type { Item, Problem } from "../base/types.ts";
 
 const idleTimeout = 2000; // ms: a node sends something every second
-const slowIdleTimeout = 15_000; // ms: an older node does so every 10 s
 const hiddenTimeout = 2000; // ms that a hidden page keeps its stream
 
 export interface ChangeEvent {
@@ -79,7 +78,7 @@ export function subscribe(subscriber: Subscriber): void {
         await subscriber.restart();
         return true;
       }
-      const resetWatchdog = () => (watchdog = window.setTimeout(() => stop.abort(), res.headers.has("Preference-Applied") ? idleTimeout : slowIdleTimeout));
+      const resetWatchdog = () => (watchdog = window.setTimeout(() => stop.abort(), idleTimeout));
       resetWatchdog();
       streamNode = origin;
       refusedBy.set("");

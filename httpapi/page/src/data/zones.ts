@@ -10,7 +10,7 @@ import { lists, readLists, storedLists } from "./store.ts";
 /** follows reports whether a list takes this device's zone with the next change. A new list does. */
 const follows = (list?: List): boolean => !list?.owner && !list?.shared && !list?.tz_chosen;
 
-/** zoneOf returns the zone of a list. It is undefined if an older node does not say. */
+/** zoneOf returns the zone of a list. It is undefined until a node has named it. */
 function zoneOf({ tz, owner, zone: effective }: List): string | undefined {
   if (tz || owner) return tz || effective;
   return preferences().tz ?? (effective === "UTC" ? zone : effective); // a user without a zone gets this device's

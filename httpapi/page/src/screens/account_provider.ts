@@ -64,7 +64,7 @@ function showOutcome(box: HTMLElement): void {
 
 /** addProvider adds a section after that of the password. It replaces the password's form if the user has no password. */
 export async function addProvider(password: HTMLElement): Promise<void> {
-  const ways = await requestWithCookie<Ways>("GET", path).catch((): Ways => ({})); // offline, or an older node
+  const ways = await requestWithCookie<Ways>("GET", path).catch((): Ways => ({})); // offline
   if (ways.no_password) password.querySelector("form")?.replaceWith(...firstPassword(ways));
   if (!ways.label || !password.isConnected) return;
   const box = h("div", { class: "provider" });

@@ -94,7 +94,7 @@ function backupFacts(c: ClusterStatus): Fact[] {
     const backup = m.last_backup ? dayAndTime(m.last_backup) + count : t.noGoodBackup;
     const text = m.last_off_site ? t.offSite({ backup, copy: dayAndTime(m.last_off_site) }) : backup;
     if (m.backups_scheduled) return [[m.id, text, m.backup_error]];
-    return m.reads < 2 ? [[m.id, t.unknownBackup]] : []; // an older release, or a node that has never answered
+    return m.reads ? [] : [[m.id, t.unknownBackup]]; // it has never answered
   };
   return c.members.flatMap(fact);
 }

@@ -127,7 +127,7 @@ function followThread(e: () => Entry, at: () => Address): { comments(): Comment[
     }
     try {
       if (any && !isOnline) throw new Unreachable();
-      const all = any ? await readThread(address) : []; // so an older node is never asked
+      const all = any ? await readThread(address) : [];
       if (number !== reads) return;
       isFresh = true;
       comments.set(all);

@@ -9,14 +9,14 @@ import { openShare } from "./share_sheet.ts";
 
 const t = TEXTS("leftLists");
 
-/** listsOf reads the lists of a person. Older nodes name a list twice if it is shared with the admin. */
+/** listsOf reads the lists of a person. */
 async function listsOf(person: string): Promise<List[]> {
-  const all = new Map<string, List>();
+  const all: List[] = [];
   const query: Record<string, string> = { prefix: `${person}/`, limit: "1000", consistency: "auto" };
   for (;;) {
     const page = await get<{ lists: List[]; next?: string }>("/v1/lists", query);
-    for (const list of page.lists) all.set(list.name, list);
-    if (!page.next) return [...all.values()];
+    all.push(...page.lists);
+    if (!page.next) return all;
     query.cursor = page.next;
   }
 }

@@ -36,7 +36,7 @@ export function screen(): ScreenSpec {
   const trash = signal<Trashed[] | undefined>(undefined);
   const list = h("ul", { class: "list" });
   const deleted = signal<List[]>([]);
-  const days = signal(0); // older nodes do not say
+  const days = signal(0); // until a node has answered
   const hasOlder = signal(false);
   let wantedRows = rowsAtOnce;
   let [loads, shownLoad] = [0, 0];

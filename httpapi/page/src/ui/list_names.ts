@@ -19,7 +19,7 @@ export function listTitle(list: string): string {
   return list.includes("/") && isAmbiguous() ? `${title} (${displayName(list.split("/")[0])})` : title;
 }
 
-/** defaultColour returns a colour from 1 to 8. It follows from the id of a list, which ends in a serial number. Older nodes send no id. */
+/** defaultColour returns a colour from 1 to 8. It follows from the id of a list, which ends in a serial number. A list that is not stored yet has no id. */
 function defaultColour(list: string): number {
   const id = lists().get(list)?.id;
   const hash = (): number => [...list].reduce((sum, letter) => (6 * sum + letter.charCodeAt(0)) % 101, 0);

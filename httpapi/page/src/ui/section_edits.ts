@@ -2,7 +2,7 @@
 
 import { t } from "../base/messages.ts";
 import { editList, entries } from "../data/changes.ts";
-import { groupBySection, placedSections, type SectionPlace } from "../data/sections.ts";
+import { groupBySection, type SectionPlace } from "../data/sections.ts";
 import { listedSections, sectionTexts } from "./sections.ts";
 
 /** The API's limit on the sections of a list. */
@@ -28,10 +28,9 @@ export function sectionNames(list: string): string[] {
     .map(({ name }) => name);
 }
 
-/** place queues a change of the order. It also has the whole new order, which clusters below version 3 need. */
+/** place queues a change of the order. */
 function place(list: string, listing: SectionPlace): void {
-  const sections = placedSections(listedSections(list), listing).slice(0, maxSections);
-  editList({ op: "patch", list, listing, set: { sections } }, t.changed(sectionTexts.Sections));
+  editList({ op: "patch", list, listing }, t.changed(sectionTexts.Sections));
 }
 
 /** addSection adds a section after the listed ones. */
