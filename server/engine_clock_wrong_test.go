@@ -327,9 +327,16 @@ func TestTimeFollowsTheEarliestClockAndPurgesOnlyWhenConfirmed(t *testing.T) {
 func TestAdminSetsBackAClusterThatWasAheadBeforeItsUpgrade(t *testing.T) {
 	reads := uint64(2) // the highest cluster version that the program supports
 	withHome(t, 1, func(c *Config) { c.reads = reads }, func(h *home) {
-		h.cutPower()
-		h.boot("n1", 20*24*time.Hour)
-		h.remind("silenced", 30*time.Second)
+		// That release stamped an entry with its wrong clock, and logged no jump.
+		more := &todo.More{Remind: []string{time.Now().Add(30 * time.Second).UTC().Format(time.RFC3339)}}
+		op := todo.Op{Kind: todo.Add, List: "bob", Fields: todo.Fields{Title: "silenced", More: more}}
+		add := fsm.TodoCommand(&todo.Command{Ops: []todo.Op{op}})
+		add.Principal = fsm.HashSecret("phone")
+		add.Version = uint8(reads)
+		header := fsm.EntryHeader{Time: time.Now().Add(20 * 24 * time.Hour).UnixMilli()}
+		if err := h.groupOf("n1").raft().Apply(fsm.EncodeLogEntry(header, []*fsm.Command{&add}), time.Second).Error(); err != nil {
+			t.Fatal(err)
+		}
 
 		h.cutPower()
 		reads = 0 // the current program

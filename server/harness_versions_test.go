@@ -5,6 +5,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"todod/fsm"
 )
 
 // versionSim is a sim whose nodes are programs that support different cluster versions.
@@ -13,12 +15,24 @@ type versionSim struct {
 	program map[string]uint64
 }
 
-// withVersions runs a test with a cluster of three old programs, which support only cluster version 1.
-func withVersions(t *testing.T, test func(v *versionSim)) {
+func newVersionSim(t *testing.T) *versionSim { return &versionSim{newSim(t), map[string]uint64{}} }
+
+// The cluster versions of three simulated releases.
+const (
+	oldVersion = fsm.MinVersion + iota
+	nextVersion
+	laterVersion
+)
+
+// withVersions runs a test with a cluster of three programs that support oldVersion.
+func withVersions(t *testing.T, test func(v *versionSim)) { withProgramsOf(t, oldVersion, test) }
+
+// withProgramsOf runs a test with a cluster of three programs that support the cluster versions up to reads.
+func withProgramsOf(t *testing.T, reads uint64, test func(v *versionSim)) {
 	synctest.Test(t, func(t *testing.T) {
-		v := &versionSim{newSim(t), map[string]uint64{}}
+		v := newVersionSim(t)
 		for i := 1; i <= 3; i++ {
-			if err := v.startWithVersion(fmt.Sprintf("n%d", i), 1); err != nil {
+			if err := v.startWithVersion(fmt.Sprintf("n%d", i), reads); err != nil {
 				t.Fatal(err)
 			}
 		}

@@ -13,7 +13,7 @@ import (
 )
 
 // PreviewJoin asks the cluster of a token for its address, and whether another member has this node's ID. It fails if this node
-// may not join. An older cluster, or one that refuses the token, yields zero values.
+// may not join. A cluster that refuses the token yields zero values.
 func (n *Node) PreviewJoin(ctx context.Context, token string) (address ClusterAddress, idTaken bool, err error) {
 	parsed, err := jointoken.Parse(token)
 	if err != nil {
@@ -34,7 +34,7 @@ func (n *Node) PreviewJoin(ctx context.Context, token string) (address ClusterAd
 	return address, answer.IDTaken, nil
 }
 
-// IsReplacedBy reports whether a valid token replaces the member that has this node's ID. Members before 0.9.0 do not say so.
+// IsReplacedBy reports whether a valid token replaces the member that has this node's ID.
 func (n *Node) IsReplacedBy(ctx context.Context, token string) bool {
 	t, err := jointoken.Parse(token)
 	return err == nil && n.askPreview(ctx, t).Replaces

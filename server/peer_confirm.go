@@ -17,9 +17,9 @@ import (
 // memberAnswer is the answer to calls.Member. It is never stored.
 type memberAnswer struct {
 	fsm.Member
-	// Promoted is set if the answering node has applied this key's row and the promotion after it. Releases before 0.8.0 omit it.
+	// Promoted is set if the answering node has applied this key's row and the promotion after it.
 	Promoted *consensus.Progress `json:",omitempty"`
-	// Votes is set if the answering node's newest configuration lists the member as a voter. Releases before 0.9.0 omit it.
+	// Votes is set if the answering node's newest configuration lists the member as a voter.
 	Votes bool `json:",omitempty"`
 }
 

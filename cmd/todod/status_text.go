@@ -78,7 +78,7 @@ func (v *view) verdict(c api.Cluster) string {
 	isNumbered := cli.Columns(v.out) > 0
 	// A cluster that was recovered elsewhere must not be recovered again. The details of that problem say what to do.
 	replaced := slices.ContainsFunc(c.Problems, func(p api.ClusterProblem) bool { return p.Kind == "cluster_replaced" })
-	if health == leaderless && majorityDown(c) && !replaced && !needsOldCopy(c) {
+	if health == leaderless && majorityDown(c) && !replaced && !needsOldCopy(c) && !awaitsUpgrade(c) {
 		verdict += "\n" + noLeaderSteps(c, isNumbered)
 	} else if health == healthy && plannedVoters(c) == 2 && len(c.Members) > 2 { // a non-voter could be the third voter
 		verdict += "\n" + twoVotersAdvice(v.cmd, c)

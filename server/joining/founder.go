@@ -18,7 +18,8 @@ type Founder struct {
 
 // Obstacle returns why the caller cannot create a cluster with f, or "" if it can. id, expect and ids are the caller's ID, its
 // --bootstrap-expect and the IDs that it sees. before holds the nodes at earlier addresses.
-func (f Founder) Obstacle(id string, expect int, ids []string, before []Founder) string {
+// minVersion is the lowest cluster version at which the caller serves.
+func (f Founder) Obstacle(id string, expect int, minVersion uint64, ids []string, before []Founder) string {
 	sameIDIndex := slices.IndexFunc(before, func(b Founder) bool { return b.Node == f.Node && b.Folder != f.Folder && b.Err == nil })
 	switch {
 	case errors.Is(f.Err, ErrOtherSecret):
@@ -29,6 +30,8 @@ func (f Founder) Obstacle(id string, expect int, ids []string, before []Founder)
 		return fmt.Sprintf("it has the same --id as this node, %s", f.Node)
 	case sameIDIndex >= 0:
 		return fmt.Sprintf("it has the same --id as the node at %s, %s", before[sameIDIndex].Addr, f.Node)
+	case f.Reads < minVersion:
+		return "it runs an older todod: upgrade it first"
 	case f.Expect != expect:
 		return fmt.Sprintf("it has --bootstrap-expect %d, and this node %d", f.Expect, expect)
 	case len(ids) > expect:

@@ -71,8 +71,8 @@ func (g *Group) failedElections() uint64 {
 	return term - lastWonTerm - 1
 }
 
-// fitElectionTimeout sets the timeout of this node's next candidacy. Disks vary, and older nodes report no sync time,
-// so failed elections double the estimate.
+// fitElectionTimeout sets the timeout of this node's next candidacy. Disks vary, so
+// failed elections double the estimate.
 func (g *Group) fitElectionTimeout() {
 	failed := g.failedElections()
 	g.warnOfFailedElections(failed)

@@ -14,7 +14,7 @@ func (h *peerHealth) askRepair(p *peerState, emptyPong bool) {
 	if emptyPong {
 		ctx, cancel := context.WithTimeout(h.g.ctx, calls.Timeout)
 		defer cancel()
-		progress, _ = p.client.Call(ctx, calls.Repair, nil) // empty after an error, and from an older node
+		progress, _ = p.client.Call(ctx, calls.Repair, nil) // empty after an error
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
