@@ -27,4 +27,5 @@ func setSmallLimits(r *Replica) {
 	r.limits.keys = 25
 	r.limits.minChanges = 20
 	r.limits.changeBytes = 100_000
+	r.limits.trashBytes = 3 * ChunkSize
 }
