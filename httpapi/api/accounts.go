@@ -33,7 +33,7 @@ type NewPerson struct {
 	Name  string `json:"name"`
 	Admin bool   `json:"admin,omitempty"`
 
-	DisplayName string `json:"display_name,omitempty"` // needs cluster version 3
+	DisplayName string `json:"display_name,omitempty"`
 }
 
 // PersonPatch changes the fields that are not nil.
@@ -41,7 +41,7 @@ type PersonPatch struct {
 	Name *string `json:"name,omitempty"`
 	Role *string `json:"role,omitempty"` // member or admin
 
-	DisplayName *string `json:"display_name,omitempty"` // "" removes it; needs cluster version 3
+	DisplayName *string `json:"display_name,omitempty"` // "" removes it
 }
 
 // Link is a one-time link with which a person chooses a password and signs in. It is shown once.

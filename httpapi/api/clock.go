@@ -20,7 +20,7 @@ func (c *Client) Clock(ctx context.Context) (ClusterClock, error) {
 }
 
 // SetClockBack sets the time of the cluster back to the voters' clocks, if it is ahead of them. It fails with CodeConflict if
-// those disagree or are not set, and with CodeVersion below cluster version 3.
+// those disagree or are not set.
 func (c *Client) SetClockBack(ctx context.Context) error {
 	_, err := c.do(ctx, call{method: http.MethodPost, path: "/v1/cluster/clock/set-back"}, nil)
 	return err

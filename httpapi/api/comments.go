@@ -55,13 +55,13 @@ type AttachmentUsage struct {
 	LimitBytes int64 `json:"limit_bytes"`
 }
 
-// Comments returns the comments and attachments of an entry, which may be in the trash. Nodes before release 0.3.0 lack the route.
+// Comments returns the comments and attachments of an entry, which may be in the trash.
 func (c *Client) Comments(ctx context.Context, list string, id uint64, opt ReadOptions) ([]Comment, Meta, error) {
 	all, meta, err := read[Comments](ctx, c, entryPath(list, id)+"/comments", url.Values{}, opt)
 	return all.Comments, meta, err
 }
 
-// AddComment adds a text of at most 4,096 bytes to an entry. It needs cluster version 3.
+// AddComment adds a text of at most 4,096 bytes to an entry.
 func (c *Client) AddComment(ctx context.Context, list string, id uint64, text string, opt WriteOptions) (Comment, Meta, error) {
 	return write[Comment](ctx, c, http.MethodPost, entryPath(list, id)+"/comments", NewComment{text}, opt)
 }
@@ -72,7 +72,7 @@ func (c *Client) DeleteComment(ctx context.Context, list string, id, comment uin
 }
 
 // Attach adds a file of 1 byte to 10 MiB to an entry, unchanged. If a node fails, the client sends the file to the next one, and it
-// is added once. Options.Patience applies only to finding a node; ctx can cancel the upload at any time. It needs cluster version 3.
+// is added once. Options.Patience applies only to finding a node; ctx can cancel the upload at any time.
 func (c *Client) Attach(
 	ctx context.Context, list string, id uint64, name string, from io.ReadSeeker, opt WriteOptions,
 ) (Comment, Meta, error) {

@@ -33,7 +33,7 @@ type Acquaintance struct {
 	Order       int    `json:"order"` // how many accounts are older
 }
 
-// SetDisplayName sets the display name of the person who is signed in. "" removes it. It needs cluster version 3.
+// SetDisplayName sets the display name of the person who is signed in. "" removes it.
 func (c *Client) SetDisplayName(ctx context.Context, name string) error {
 	_, err := c.do(ctx, call{method: http.MethodPut, path: "/v1/session/name", jsonBody: DisplayName{name}, idempotent: true}, nil)
 	return err

@@ -33,7 +33,7 @@ type Heartbeat struct {
 }
 
 // DismissProblem ends a problem that needs no repair. With the kind backups_gone, the node that answers forgets the backups that
-// are gone. With off_site_overdue, the cluster expects no off-site copies until the next one succeeds; that needs cluster version 4.
+// are gone. With off_site_overdue, the cluster expects no off-site copies until the next one succeeds.
 func (c *Client) DismissProblem(ctx context.Context, kind string) error {
 	_, err := c.do(ctx, call{method: http.MethodDelete, path: "/v1/cluster/problems/" + url.PathEscape(kind), idempotent: true}, nil)
 	return err

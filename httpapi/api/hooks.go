@@ -18,7 +18,6 @@ type TargetChanges struct {
 }
 
 // StartChanges sends the later changes of up to 100 lists to a webhook, or without lists those of all that the caller may read.
-// It needs cluster version 3.
 func (c *Client) StartChanges(ctx context.Context, id string, lists ...string) error {
 	_, err := c.do(ctx, call{
 		method:     http.MethodPut,
@@ -29,7 +28,7 @@ func (c *Client) StartChanges(ctx context.Context, id string, lists ...string) e
 	return err
 }
 
-// StopChanges sends no more changes to a webhook. It needs cluster version 3.
+// StopChanges sends no more changes to a webhook.
 func (c *Client) StopChanges(ctx context.Context, id string) error {
 	_, err := c.do(ctx, call{method: http.MethodDelete, path: changesPath(id), idempotent: true}, nil)
 	return err

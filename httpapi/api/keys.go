@@ -14,7 +14,7 @@ func (c *Client) GetKey(ctx context.Context, list, key string, opt ReadOptions) 
 }
 
 // PutKey replaces the entry with a key, or creates it and its list. Meta.Created tells which. With IfNoneMatch "*" it only
-// creates. Writes by key need cluster version 5.
+// creates.
 func (c *Client) PutKey(ctx context.Context, list, key string, e NewEntry, opt WriteOptions) (Entry, Meta, error) {
 	return write[Entry](ctx, c, http.MethodPut, keyPath(list, key), e, opt)
 }

@@ -28,12 +28,12 @@ type NewsItem struct {
 	FileType string `json:"file_type,omitempty"` // the media type of that file
 }
 
-// News returns the caller's news. Nodes before release 0.3.0 lack the route.
+// News returns the caller's news.
 func (c *Client) News(ctx context.Context, opt ReadOptions) (News, Meta, error) {
 	return read[News](ctx, c, "/v1/news", url.Values{}, opt)
 }
 
-// SetNewsSeen marks the news up to a time as seen, on all of the caller's devices. It needs cluster version 3.
+// SetNewsSeen marks the news up to a time as seen, on all of the caller's devices.
 func (c *Client) SetNewsSeen(ctx context.Context, upTo time.Time) error {
 	seen := upTo.UTC().Format(time.RFC3339Nano)
 	return c.patchPreferences(ctx, PreferencesPatch{NewsSeen: &seen})

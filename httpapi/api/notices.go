@@ -30,7 +30,7 @@ func (c *Client) Notify(ctx context.Context, list string) (Notify, error) {
 	return get[Notify](ctx, c, listPath(list)+"/notify")
 }
 
-// SetNotify chooses which notices of a list the caller gets. It needs cluster version 2.
+// SetNotify chooses which notices of a list the caller gets.
 func (c *Client) SetNotify(ctx context.Context, list string, on ...string) error {
 	_, err := c.do(ctx, call{
 		method:     http.MethodPut,
@@ -41,18 +41,17 @@ func (c *Client) SetNotify(ctx context.Context, list string, on ...string) error
 	return err
 }
 
-// SetNotices turns notices and the daily summary on or off for a target. It needs cluster version 2.
+// SetNotices turns notices and the daily summary on or off for a target.
 func (c *Client) SetNotices(ctx context.Context, id string, on bool) error {
 	return c.toggle(ctx, on, call{path: "/v1/reminders/targets/" + url.PathEscape(id) + "/notices", idempotent: true})
 }
 
-// SummaryAt sets the time of day, as 15:04, of the caller's daily summary. "" turns it off. It needs cluster version 2.
+// SummaryAt sets the time of day, as 15:04, of the caller's daily summary. "" turns it off.
 func (c *Client) SummaryAt(ctx context.Context, at string) error {
 	return c.patchPreferences(ctx, PreferencesPatch{SummaryAt: &at})
 }
 
-// Snooze reminds the caller of a to-do once, at most 30 days from now. It replaces an earlier snooze of that to-do, and needs
-// cluster version 2.
+// Snooze reminds the caller of a to-do once, at most 30 days from now. It replaces an earlier snooze of that to-do.
 func (c *Client) Snooze(ctx context.Context, list string, id uint64, until time.Time) error {
 	req := call{method: http.MethodPut, path: entryPath(list, id) + "/snooze", jsonBody: Snooze{until}, idempotent: true}
 	_, err := c.do(ctx, req, nil)

@@ -50,7 +50,7 @@ func (c *Client) Provider(ctx context.Context) (Provider, error) {
 	return get[Provider](ctx, c, "/v1/cluster/oidc")
 }
 
-// SetProvider checks an OpenID Connect provider and stores it. It needs cluster version 3.
+// SetProvider checks an OpenID Connect provider and stores it.
 func (c *Client) SetProvider(ctx context.Context, p NewProvider) (out Provider, err error) {
 	_, err = c.do(ctx, call{method: http.MethodPut, path: "/v1/cluster/oidc", jsonBody: p}, &out)
 	return out, err

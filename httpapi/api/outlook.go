@@ -16,7 +16,6 @@ type Outlook struct {
 }
 
 // Outlook counts the open entries that are not due yet. tz decides which day is today; "" stands for the zone of each list.
-// A node older than 0.3.0 answers with CodeNotFound.
 func (c *Client) Outlook(ctx context.Context, tz string, opt ReadOptions) (Outlook, Meta, error) {
 	v := url.Values{}
 	setNonEmpty(v, "tz", tz)

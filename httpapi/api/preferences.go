@@ -36,16 +36,16 @@ type PreferencesPatch struct {
 	Lists     *[]string      `json:"lists,omitempty"`
 	Filters   *[]NamedFilter `json:"filters,omitempty"`
 	RemindAt  *string        `json:"remind_at,omitempty"`
-	SummaryAt *string        `json:"summary_at,omitempty"` // needs cluster version 2
-	TZ        *string        `json:"tz,omitempty"`         // needs cluster version 2
+	SummaryAt *string        `json:"summary_at,omitempty"`
+	TZ        *string        `json:"tz,omitempty"`
 
-	DefaultRemind *string `json:"default_remind,omitempty"` // needs cluster version 2
-	NewsSeen      *string `json:"news_seen,omitempty"`      // needs cluster version 3
-	Language      *string `json:"language,omitempty"`       // needs cluster version 3
-	TargetsLost   *bool   `json:"targets_lost,omitempty"`   // false records that the person has been told
+	DefaultRemind *string `json:"default_remind,omitempty"`
+	NewsSeen      *string `json:"news_seen,omitempty"`
+	Language      *string `json:"language,omitempty"`
+	TargetsLost   *bool   `json:"targets_lost,omitempty"` // false records that the person has been told
 }
 
-// SetDefaultReminder sets the preference DefaultRemind. It needs cluster version 2.
+// SetDefaultReminder sets the preference DefaultRemind.
 func (c *Client) SetDefaultReminder(ctx context.Context, remind string) error {
 	return c.patchPreferences(ctx, PreferencesPatch{DefaultRemind: &remind})
 }
@@ -55,12 +55,12 @@ func (c *Client) AcknowledgeLostTargets(ctx context.Context) error {
 	return c.patchPreferences(ctx, PreferencesPatch{TargetsLost: new(false)})
 }
 
-// SetLanguage sets the preference Language. It needs cluster version 3.
+// SetLanguage sets the preference Language.
 func (c *Client) SetLanguage(ctx context.Context, code string) error {
 	return c.patchPreferences(ctx, PreferencesPatch{Language: &code})
 }
 
-// SetTimeZone sets the preference TZ. It needs cluster version 2.
+// SetTimeZone sets the preference TZ.
 func (c *Client) SetTimeZone(ctx context.Context, tz string) error {
 	return c.patchPreferences(ctx, PreferencesPatch{TZ: &tz})
 }

@@ -55,7 +55,7 @@ type Feeds struct {
 	Feeds []Feed `json:"feeds"`
 }
 
-// MakeLink makes a read-only link to a list. Like all methods for links and feeds, it needs a session and cluster version 2.
+// MakeLink makes a read-only link to a list. Like all methods for links and feeds, it needs a session.
 func (c *Client) MakeLink(ctx context.Context, list string, l NewPublicLink) (out MadeLink, err error) {
 	err = c.post(ctx, listPath(list)+"/links", l, &out)
 	return out, err

@@ -39,7 +39,7 @@ type Target struct {
 
 	Changes *TargetChanges `json:"changes,omitempty"` // nil unless it gets changes; set by Reminders
 
-	// The last attempt to send a message. Clusters of version 1 do not record it.
+	// The last attempt to send a message.
 	LastTried time.Time `json:"last_tried,omitzero"`
 	LastError string    `json:"last_error,omitempty"` // "" if the message arrived
 }
@@ -49,7 +49,7 @@ type NewTarget struct {
 	Kind    string `json:"kind"`
 	Address string `json:"address"`
 	Secret  string `json:"secret,omitempty"`
-	Notices bool   `json:"notices,omitempty"` // needs cluster version 2
+	Notices bool   `json:"notices,omitempty"`
 }
 
 // MadeTarget is a new target. Secret is the signing key for its webhooks. It is shown once.
@@ -105,12 +105,12 @@ func (c *Client) DeleteTarget(ctx context.Context, id string) error {
 	return c.delete(ctx, "/v1/reminders/targets/"+url.PathEscape(id))
 }
 
-// TestTarget queues a test message. LastTried of the target is zero until that was tried. It needs cluster version 2.
+// TestTarget queues a test message. LastTried of the target is zero until that was tried.
 func (c *Client) TestTarget(ctx context.Context, id string) error {
 	return c.post(ctx, "/v1/reminders/targets/"+url.PathEscape(id)+"/test", nil, nil)
 }
 
-// SetAlerts turns alerts about the cluster on or off for a target. Only admins get them. It needs cluster version 2.
+// SetAlerts turns alerts about the cluster on or off for a target. Only admins get them.
 func (c *Client) SetAlerts(ctx context.Context, id string, on bool) error {
 	return c.toggle(ctx, on, call{path: "/v1/reminders/targets/" + url.PathEscape(id) + "/alerts"})
 }

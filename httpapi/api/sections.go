@@ -37,13 +37,13 @@ func (l *List) SectionNames() []string {
 	return *l.Sections
 }
 
-// AddSection adds a section after the others, unless the list has it. It needs cluster version 3.
+// AddSection adds a section after the others, unless the list has it.
 func (c *Client) AddSection(ctx context.Context, list, name string, opt WriteOptions) (List, Meta, error) {
 	return write[List](ctx, c, http.MethodPost, listPath(list)+"/sections", NewSection{name}, opt)
 }
 
 // PlaceSection moves a section next to another, and keeps the order of the rest. It fails with CodeConflict if the list lacks one of
-// the two, and needs cluster version 3.
+// the two.
 func (c *Client) PlaceSection(ctx context.Context, list, section string, p SectionPlace, opt WriteOptions) (List, Meta, error) {
 	path, err := sectionPath(list, section)
 	if err != nil {
@@ -53,7 +53,7 @@ func (c *Client) PlaceSection(ctx context.Context, list, section string, p Secti
 }
 
 // RenameSection renames a section in a list and in its entries, at most 999, as one change. If the list has a section with the new
-// name, the two merge. It fails with CodeNotFound if there is no such section, and needs cluster version 2.
+// name, the two merge. It fails with CodeNotFound if there is no such section.
 func (c *Client) RenameSection(ctx context.Context, list, section, name string, opt WriteOptions) (List, Meta, error) {
 	path, err := sectionPath(list, section)
 	if err != nil {

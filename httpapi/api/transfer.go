@@ -35,7 +35,7 @@ func (c *Client) ExportAllZIP(ctx context.Context, opt ReadOptions) (*Download, 
 	return c.export(ctx, readCall("/v1/export", url.Values{"format": {"zip"}}, opt))
 }
 
-// LeftOut counts what an export leaves out, by kind, such as comments, attachments or shared_lists. Older nodes name nothing.
+// LeftOut counts what an export leaves out, by kind, such as comments, attachments or shared_lists.
 func (d *Download) LeftOut() map[string]int {
 	counts := map[string]int{}
 	for pair := range strings.SplitSeq(d.leftOut, ",") {
@@ -82,12 +82,12 @@ type ImportOptions struct {
 	// Imported is called from another goroutine a few times a second while the node imports the file.
 	Imported func(ImportProgress)
 	// DefaultReminder gives the caller's default reminder to added entries that have a coming time and no reminder, unless the
-	// file is an export of todod. Nodes before release 0.6.0 refuse it.
+	// file is an export of todod.
 	DefaultReminder bool
 	// MediaType is the file's Content-Type, or "". With text/csv, check boxes below a heading such as "Title" are read as a
 	// table of one column, and not as a checklist.
 	MediaType string
-	// FileOrderWins lets Order count only where the dates of the file do not decide. Nodes up to release 0.10.0 ignore it.
+	// FileOrderWins lets Order count only where the dates of the file do not decide.
 	FileOrderWins bool
 }
 
@@ -151,7 +151,7 @@ func (c *Client) importFile(
 	return report, meta, err
 }
 
-// pollImport asks the current node for the progress of an import until ctx ends. It ignores errors: older nodes lack the route.
+// pollImport asks the current node for the progress of an import until ctx ends. It ignores errors, which the import itself reports.
 func (c *Client) pollImport(ctx context.Context, key string, report func(ImportProgress)) {
 	r := call{method: http.MethodGet, path: "/v1/import", query: url.Values{"key": {key}}, idempotent: true}
 	for sleep(ctx, 300*time.Millisecond) {

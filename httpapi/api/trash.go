@@ -31,7 +31,7 @@ type FoundTrash struct {
 	Trash []Trashed `json:"trash"`
 	Next  string    `json:"next,omitempty"`
 
-	KeepDays uint64 `json:"keep_days,omitempty"` // how long the trash keeps things; older nodes omit it
+	KeepDays uint64 `json:"keep_days,omitempty"` // how long the trash keeps things
 }
 
 // Trash returns a page of the deleted entries of a list, by id. A limit of 0 means 100.
@@ -81,12 +81,12 @@ func (c *Client) PurgeList(ctx context.Context, list string, opt WriteOptions) (
 }
 
 // PurgeDeletedList deletes a list in the trash permanently, and never a live list of the same name. rev is its Rev in
-// DeletedLists. It needs cluster version 3.
+// DeletedLists.
 func (c *Client) PurgeDeletedList(ctx context.Context, list string, rev uint64) error {
 	return c.delete(ctx, listPath(list)+"/deleted/"+strconv.FormatUint(rev, 10))
 }
 
-// EraseMoved erases the text and the history of the entries that were moved out of a list. It needs cluster version 3.
+// EraseMoved erases the text and the history of the entries that were moved out of a list.
 func (c *Client) EraseMoved(ctx context.Context, list string) error {
 	return c.delete(ctx, listPath(list)+"/moved")
 }

@@ -56,19 +56,19 @@ func (c *Client) RuleOccurrences(ctx context.Context, first Occurrence, rule, fr
 
 // ReopenEntry takes back the last completion of an entry that repeats, which restores its date and its turn. completed is
 // Entry.Completed. It fails with CodeConflict if the entry was completed, reopened, rescheduled or assigned since, and with CodeGone
-// if its history lacks the completion. It needs cluster version 3.
+// if its history lacks the completion.
 func (c *Client) ReopenEntry(ctx context.Context, list string, id uint64, completed time.Time, opt WriteOptions) (Entry, Meta, error) {
 	return write[Entry](ctx, c, http.MethodPost, entryPath(list, id)+"/reopen", Reopen{completed}, opt)
 }
 
 // SkipEntry moves an entry that repeats to its next date. It completes nothing, and the assignee stays. It fails with CodeConflict
-// if there is no next date, and needs cluster version 3.
+// if there is no next date.
 func (c *Client) SkipEntry(ctx context.Context, list string, id uint64, opt WriteOptions) (Entry, Meta, error) {
 	return write[Entry](ctx, c, http.MethodPost, entryPath(list, id)+"/skip", nil, opt)
 }
 
 // HandOverEntry gives the current turn of an entry to another person. The rotation then goes on after Entry.InsteadOf. It fails with
-// CodeConflict if the entry has no rotation, and needs cluster version 3.
+// CodeConflict if the entry has no rotation.
 func (c *Client) HandOverEntry(ctx context.Context, list string, id uint64, assignee string, opt WriteOptions) (Entry, Meta, error) {
 	return write[Entry](ctx, c, http.MethodPost, entryPath(list, id)+"/hand-over", HandOver{assignee}, opt)
 }

@@ -27,10 +27,10 @@ type Cluster struct {
 	Address      *ClusterAddress `json:"address,omitempty"`      // nil before 'todod setup'
 
 	Problems  []ClusterProblem `json:"problems,omitempty"`
-	Alerts    *AlertTargets    `json:"alerts,omitempty"`    // nil from an older node
-	Heartbeat *Heartbeat       `json:"heartbeat,omitempty"` // nil from an older node
+	Alerts    *AlertTargets    `json:"alerts,omitempty"`
+	Heartbeat *Heartbeat       `json:"heartbeat,omitempty"`
 
-	Attachments *AttachmentUsage `json:"attachments,omitempty"` // for admins, from cluster version 3 on
+	Attachments *AttachmentUsage `json:"attachments,omitempty"` // for admins
 }
 
 // Member is a node of the cluster.
@@ -52,7 +52,7 @@ type Member struct {
 
 	BackupsScheduled   bool      `json:"backups_scheduled,omitempty"`
 	LastBackup         time.Time `json:"last_backup,omitzero"`          // the last good scheduled one
-	LastBackupEntries  uint64    `json:"last_backup_entries,omitempty"` // the to-dos in it; 0 also from an older node
+	LastBackupEntries  uint64    `json:"last_backup_entries,omitempty"` // the to-dos in it
 	LastOffSite        time.Time `json:"last_off_site,omitzero"`        // the last success of --backup-command
 	BackupError        string    `json:"backup_error,omitempty"`
 	ForeignBackups     int       `json:"foreign_backups,omitempty"`

@@ -6,8 +6,7 @@ import (
 	"net/url"
 )
 
-// ClusterVersion returns the version of the cluster, from 1. Send a request field of a later version only once the cluster
-// has reached it, because older nodes refuse unknown fields. It makes one small read, which every token may make.
+// ClusterVersion returns the version of the cluster, from 1. It makes one small read, which every token may make.
 func (c *Client) ClusterVersion(ctx context.Context) (uint64, error) {
 	query := url.Values{"limit": {"1"}, "consistency": {"auto"}}
 	m, err := c.do(ctx, call{method: http.MethodGet, path: "/v1/lists", query: query, idempotent: true}, new(struct{}))

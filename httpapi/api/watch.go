@@ -31,8 +31,7 @@ func (c *Client) WatchKeys(ctx context.Context, list, prefix, since string) iter
 	return c.watch(ctx, listPath(list)+"/events", query, since)
 }
 
-// WatchKey is WatchKeys for exactly one key, which need not exist yet. It fails with CodeInvalid for an empty key, and at a
-// node of release 0.7.0 or earlier.
+// WatchKey is WatchKeys for exactly one key, which need not exist yet. It fails with CodeInvalid for an empty key.
 func (c *Client) WatchKey(ctx context.Context, list, key, since string) iter.Seq2[Change, error] {
 	return c.watch(ctx, listPath(list)+"/events", url.Values{"key": {key}}, since)
 }

@@ -85,7 +85,7 @@ func (d *dav) deleteTodo() error {
 // guarded by the revision of its to-do, so a subtask that is added meanwhile goes to the trash too. If the subtasks
 // do not fit into one batch, the batch only moves some of them, and deletes is false.
 func removal(r *server.Reading, l *todo.List, e *todo.Entry) (cmd todo.Command, deletes bool) {
-	// An empty patch checks the to-do first, because its parent may be gone. todo.Check would need cluster version 6.
+	// An empty patch checks the to-do first, because its parent may be gone.
 	cmd.Batch = true
 	cmd.Ops = []todo.Op{{Kind: todo.Patch, List: l.Name, ID: e.ID, At: e.Rev}}
 

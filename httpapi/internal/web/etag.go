@@ -11,8 +11,8 @@ import (
 )
 
 // Our entity tags are "EPOCH.REV". They are opaque to clients, so any other tag is valid but matches nothing.
-// A read may add a suffix for its viewer, which only If-None-Match of a read compares. The tag of one to-do or list gets none until
-// a person is renamed in cluster version 4, because older nodes would refuse it in If-Match.
+// A read may add a suffix for its viewer, which only If-None-Match of a read compares. The tag of one to-do or list gets one only
+// if a person was renamed since its rev.
 
 // viewerDigits is the length of that suffix after its hyphen.
 const viewerDigits = 16

@@ -125,9 +125,6 @@ func sharedProblem(c *api.Cluster) string {
 			return p.Kind
 		}
 	}
-	if len(c.Address.Standbys)+len(c.Address.Holders) == 0 { // a node of release 0.2.0 names only standbys
-		return server.AddressDown
-	}
 	return ""
 }
 

@@ -61,9 +61,10 @@ func getKey(
 	if err != nil {
 		return withSharedListAdvice(ctx, a, c, list, err)
 	}
-	if meta.Note != "" { // the to-do's title is not its key, and the value has only its notes
+	if meta.Note != "" {
+		const onlyNotes = "the title of this to-do is not its key, and the value is only its notes"
 		terminal.PrintHint(cmd, "todo: %s: 'todo show %s %s' has both",
-			meta.Note, terminal.ShellWord(list), terminal.ShellWord("key:"+key))
+			onlyNotes, terminal.ShellWord(list), terminal.ShellWord("key:"+key))
 	}
 	if a.Output == "csv" && !utf8.ValidString(value) {
 		terminal.PrintHint(cmd, onlyDescribedInCSV)
