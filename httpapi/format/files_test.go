@@ -98,6 +98,9 @@ func describe(e *Entry) string {
 	if e.Notes != "" {
 		add("", fmt.Sprintf("%q", e.Notes))
 	}
+	for _, c := range e.Comments {
+		add("comment ", fmt.Sprintf("%q", c.Text))
+	}
 	add("x ", string(e.X))
 	for _, r := range e.Remarks {
 		add("| ", r)

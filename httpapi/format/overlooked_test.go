@@ -33,7 +33,7 @@ func TestTrelloChecklistsAndMissingComments(t *testing.T) {
 	}
 	const comment = `"actions":[{"type":"commentCard","data":{"text":"Soon","card":{"id":"c"}}}]`
 	checkExamples(t, []example{
-		{board(`,"badges":{"comments":3}`, comment), "", `Trip "Soon"`, `2 of the comments of "Trip" are not in the file.*2 of them, on 1 of the cards`},
+		{board(`,"badges":{"comments":3}`, comment), "", `Trip comment "Soon"`, `2 of the comments of "Trip" are not in the file.*2 of them, on 1 of the cards`},
 		{board("", `"checklists":[{"name":"Ann",`+passport+`,{"name":"Bob",`+passport+`]`), "", "Trip / Ann: Passport ^Trip / Bob: Passport ^Trip", "shortLink"},
 		{board(`,"closed":true`, `"checklists":[{"name":"Checklist",`+passport+`]`), "", "x Trip / x Passport ^Trip", "archived"},
 	})

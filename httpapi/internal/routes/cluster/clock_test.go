@@ -15,7 +15,6 @@ func TestClockRoutes(t *testing.T) {
 	now := time.Date(2027, 1, 1, 12, 0, 0, 0, time.UTC)
 	ahead := now.AddDate(0, 0, 40)
 	w.Node.Mu.Lock()
-	w.Node.Apply(&fsm.Command{Type: fsm.TypeVersion, Version: 1, Payload: fsm.Version{Group: 3}.Encode()})
 	w.Node.Apply(new(fsm.SetTime{Why: fsm.TimeConfirmed, To: ahead.UnixMilli()}.Command("")))
 	w.Node.Mu.Unlock()
 	clocksSay := func(agreed time.Time, by time.Duration) {
