@@ -21,14 +21,11 @@ func TestRestoreQuestionGivesDateAndSize(t *testing.T) {
 	}
 }
 
-// A node of cluster version 3 answers without the counts, also for newer members.
-func TestStatusInventsNoEmptyBackup(t *testing.T) {
-	m := api.Member{ID: "n1", Reads: 4, BackupsScheduled: true, LastBackup: time.Date(2027, 1, 31, 4, 10, 0, 0, time.Local)}
-	for version, count := range map[uint64]string{3: "", 4: " with 0 to-dos"} {
-		got := upkeepLines(api.Cluster{GroupVersion: version, Members: []api.Member{m}})
-		if len(got) != 1 || got[0] != "backup  n1, last good one 31 Jan 2027 04:10"+count {
-			t.Errorf("version %d: %q", version, got)
-		}
+func TestStatusNamesAnEmptyBackup(t *testing.T) {
+	m := api.Member{ID: "n1", BackupsScheduled: true, LastBackup: time.Date(2027, 1, 31, 4, 10, 0, 0, time.Local)}
+	const want = "backup  n1, last good one 31 Jan 2027 04:10 with 0 to-dos"
+	if got := upkeepLines(api.Cluster{Members: []api.Member{m}}); len(got) != 1 || got[0] != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
 

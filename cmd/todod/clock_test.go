@@ -12,19 +12,17 @@ import (
 func TestClockCommand(t *testing.T) {
 	const ahead = `{"time":"2027-02-10T12:00:00Z","clocks":"2027-01-10T12:00:00Z","ahead_ms":2678400000,"held_ms":7200000}`
 	for _, c := range []struct {
-		flag, version, answer, says string
-		code                        int
-		setsBack                    bool
+		flag, answer, says string
+		code               int
+		setsBack           bool
 	}{
-		{"--yes", "3", ahead, "run 'todod clock --set-back --server ADDR'.\nThe time jumped by 2h0m0s.", 0, false},
-		{"--yes", "3", `{"time":"2027-02-10T12:00:00Z"}`, "clocks   no majority agrees", 0, false},
-		{"--set-back", "3", ahead, "set the time of the cluster back", 0, true},
-		{"--set-back", "3", `{"time":"2027-02-10T12:00:00Z","clocks":"2027-02-10T12:00:00Z"}`, "is not ahead", 0, false},
-		{"--set-back", "2", ahead, "run a newer todod on every node first", 1, false},
+		{"--yes", ahead, "run 'todod clock --set-back --server ADDR'.\nThe time jumped by 2h0m0s.", 0, false},
+		{"--yes", `{"time":"2027-02-10T12:00:00Z"}`, "clocks   no majority agrees", 0, false},
+		{"--set-back", ahead, "set the time of the cluster back", 0, true},
+		{"--set-back", `{"time":"2027-02-10T12:00:00Z","clocks":"2027-02-10T12:00:00Z"}`, "is not ahead", 0, false},
 	} {
 		var setBack atomic.Bool
 		node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			w.Header().Set("Todod-Cluster-Version", c.version)
 			w.Header().Set("Content-Type", "application/json")
 			if r.Method == http.MethodPost && r.URL.Path == "/v1/cluster/clock/set-back" {
 				setBack.Store(true)

@@ -167,7 +167,6 @@ func (c *console) testQuestions() {
 
 	ahead := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
-		w.Header().Set("Todod-Cluster-Version", "7")
 		_ = json.NewEncoder(w).Encode(api.ClusterClock{AheadMS: 1e6})
 	}))
 	defer ahead.Close()
