@@ -27,6 +27,7 @@ import (
 type Node interface {
 	Read(ctx context.Context, opt server.ReadOptions) (*server.Reading, error)
 	SetSecret(ctx context.Context, s fsm.SetSecret) (done bool, err error)
+	Now() time.Time // of the cluster
 }
 
 // caKey names the secret that holds the cluster's CA certificate and key in PEM.

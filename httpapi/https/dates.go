@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"todod/fsm"
-	"todod/server"
 )
 
 // The dates of the cluster's CA are fixed, so that no clock can make them wrong.
@@ -25,17 +24,10 @@ const (
 	leafLasts    = 270 * 24 * time.Hour
 )
 
-// clock is a Node that knows the cluster's time.
-type clock interface{ Now() time.Time }
-
-var _ clock = (*server.Node)(nil)
-
 // now returns the cluster's time, or this machine's if the node does not know it.
 func (c *Certificates) now() time.Time {
 	if node := c.node.Load(); node != nil {
-		if cluster, ok := (*node).(clock); ok {
-			return cluster.Now()
-		}
+		return (*node).Now()
 	}
 	if c.cfg.Clock != nil {
 		return c.cfg.Clock.Now()

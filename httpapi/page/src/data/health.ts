@@ -40,7 +40,7 @@ export interface ClusterStatus extends Cluster {
   problems?: Problem[];
   ca?: string;
   attachments?: { used_bytes: number; limit_bytes: number };
-  address?: { url: string; own_ca: boolean; shared_address?: string; standbys?: string[]; holders?: string[] };
+  address?: { url: string; own_ca: boolean };
   certificates?: { host: string; ends?: string; error?: string }[];
 }
 
@@ -104,10 +104,6 @@ export function faultOf(c: ClusterStatus, m: NodeStatus): Fault | undefined {
 /** leaderOf returns the leader, or "". A follower names a dead leader until the next election begins. */
 export const leaderOf = (c: ClusterStatus): string => c.members.find((m) => m.id === c.leader && isUp(c, m))?.id ?? "";
 
-/** isAddressDown reports whether no machine holds the shared address, as an older node says it. Newer ones list a problem. */
-export const isAddressDown = ({ address, problems }: ClusterStatus): boolean =>
-  Boolean(address?.shared_address) && !address?.standbys?.length && !address?.holders?.length && !problems?.length;
-
 /** isFit reports whether a voter that is up and has room could help a majority to accept writes. */
 const isFit = (c: ClusterStatus, m: NodeStatus): boolean =>
   !m.stuck_ms && lagOf(c, m) <= maxBehind && !c.problems?.some((p) => p.unfit && p.node === m.id);
@@ -127,7 +123,7 @@ export function healthOf(c: ClusterStatus): Health {
     up.some((m) => m.id === c.leader && (m.stuck_ms || m.disk === "stalled")) ||
     problems.some((p) => p.stops_writes);
   const isNew = Boolean(c.leader) && !c.members.some((m) => m.id === c.leader); // it has joined or was away, and the leader's data has not arrived
-  const wrong = isNew || faults.length || problems.length || c.diverged || isAddressDown(c);
+  const wrong = isNew || faults.length || problems.length || c.diverged;
   const verdict = !leaderOf(c) && !isNew ? "leaderless" : wrong ? "degraded" : "healthy";
   const canLose = refusesWrites ? 0 : Math.max(0, storing.filter((m) => isFit(c, m)).length - majority);
   return { verdict, alive: up.length, voters: voters.length, canLose, refusesWrites, faults, problems };

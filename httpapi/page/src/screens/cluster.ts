@@ -3,7 +3,7 @@
 import { dayAt, fullDay } from "../base/dates.ts";
 import { t as common, language } from "../base/messages.ts";
 import { computed, each, h } from "../base/view.ts";
-import { type ClusterStatus, healthOf, isAddressDown, type NodeStatus } from "../data/health.ts";
+import { type ClusterStatus, healthOf, type NodeStatus } from "../data/health.ts";
 import { isAdmin } from "../data/role.ts";
 import { renderKeyed, type ScreenSpec } from "../ui/screen.ts";
 import { sizeText } from "../ui/sizes.ts";
@@ -23,7 +23,6 @@ function explain(c: ClusterStatus): string {
   const led = refusesWrites ? t.refusesWrites : reserve(canLose);
   const outlook = verdict !== "leaderless" ? led : alive < majority ? t.minority(majority) : t.electing;
   const wrong = faults.map(({ node, fault }) => `${node} ${t.faults[fault]}.`);
-  if (isAddressDown(c)) wrong.push(t.addressDown);
   if (problems.length) wrong.push(t.problems(problems.map((p) => p.text).join(", ")));
   return [
     ...wrong,
