@@ -18,7 +18,7 @@ import (
 	"todod/httpapi/internal/apitest"
 	"todod/httpapi/internal/web"
 	"todod/server"
-	"todod/server/offline"
+	"todod/server/datadir/offline"
 )
 
 // mayAnswer gives the reasons for which a route may answer at any node that is out of date.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"todod/server/internal/alerts"
+	"todod/server/jobs/alerts"
 )
 
 // verdictTable has the cases against which 'todod status' and the page are tested.

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"todod/deploy/need"
-	"todod/server/diskmeter"
+	"todod/server/datadir/diskmeter"
 	"todod/server/nodeerr"
 )
 

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"todod/deploy/need"
-	"todod/server/internal/calls"
+	"todod/server/raft/peer/calls"
 )
 
 // A leader falls silent while a read or write waits. It is replaced in one election, and sooner than the

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"todod/fsm"
-	"todod/server/internal/consensus"
 	"todod/server/nodeerr"
+	"todod/server/raft/consensus"
 )
 
 // tooOld is the cluster version of a program that cannot run beside this one.

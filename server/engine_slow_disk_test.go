@@ -13,7 +13,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"todod/server/diskmeter"
+	"todod/server/datadir/diskmeter"
 	"todod/server/internal/tick"
 )
 

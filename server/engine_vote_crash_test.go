@@ -12,7 +12,7 @@ import (
 
 	"todod/deploy/need"
 	"todod/server/datadir"
-	"todod/server/raftlog"
+	"todod/server/raft/raftlog"
 )
 
 // Raft stores a vote in several writes, so a crash between them could pair the new term with the candidate of an older

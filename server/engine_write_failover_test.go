@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"todod/server/internal/calls"
+	"todod/server/raft/peer/calls"
 )
 
 // The leader is paused while it has a follower's write, and another one is elected within milliseconds. The write goes to

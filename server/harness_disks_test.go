@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"todod/server/diskmeter"
+	"todod/server/datadir/diskmeter"
 )
 
 // fakeDisk is a disk that can be made to hang, to fill up and to fail.

@@ -16,7 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"todod/server/datadir"
-	"todod/server/raftlog"
+	"todod/server/raft/raftlog"
 )
 
 // dataDir returns the folder that a node has as Config.Data.

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"todod/fsm"
+	"todod/server/datadir/offline"
 	"todod/server/nodeerr"
-	"todod/server/offline"
 )
 
 // crashedCluster returns a cluster of three in which all nodes have crashed, for tests of recovery. All have 60

@@ -3,7 +3,7 @@ package server
 import (
 	"time"
 
-	"todod/server/internal/consensus"
+	"todod/server/raft/consensus"
 )
 
 // The limits of a node, each with its reason. Those of Raft are in package consensus.

@@ -12,9 +12,9 @@ import (
 	"todod/deploy/testseed"
 	"todod/fsm"
 	"todod/server/datadir"
+	"todod/server/datadir/offline"
 	"todod/server/nodeerr"
-	"todod/server/offline"
-	"todod/server/raftlog/raftlogtest"
+	"todod/server/raft/raftlog/raftlogtest"
 )
 
 // entryWithoutCommands returns a valid log entry of term 1 that changes nothing.

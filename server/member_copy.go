@@ -3,7 +3,7 @@ package server
 import (
 	"context"
 
-	"todod/server/peer"
+	"todod/server/raft/peer"
 )
 
 // A machine that was cloned from a card has the ID, the key and the cluster of its original. If both are clusters of one, nothing

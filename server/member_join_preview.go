@@ -5,11 +5,11 @@ import (
 	"encoding/json"
 
 	"todod/fsm"
-	"todod/server/internal/calls"
-	"todod/server/joining"
-	"todod/server/jointoken"
 	"todod/server/nodeerr"
-	"todod/server/peer"
+	"todod/server/raft/joining"
+	"todod/server/raft/joining/jointoken"
+	"todod/server/raft/peer"
+	"todod/server/raft/peer/calls"
 )
 
 // PreviewJoin asks the cluster of a token for its address, and whether another member has this node's ID. It fails if this node

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"todod/server/datadir"
-	"todod/server/jointoken"
+	"todod/server/raft/joining/jointoken"
 )
 
 // resetToJoin does what 'todod reset --join' does to a stopped node.

@@ -11,7 +11,7 @@ import (
 
 	"todod/server/datadir"
 	"todod/server/nodeerr"
-	"todod/server/raftlog"
+	"todod/server/raft/raftlog"
 
 	"github.com/hashicorp/raft"
 )

@@ -6,7 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"todod/server/peer"
+	"todod/server/raft/peer"
 )
 
 // The first log entries name the founder as the only voter. Its replacement must not lead a cluster of its own with them.

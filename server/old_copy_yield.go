@@ -6,9 +6,9 @@ import (
 
 	"todod/fsm"
 	"todod/server/datadir"
-	"todod/server/joining"
 	"todod/server/nodeerr"
-	"todod/server/peer"
+	"todod/server/raft/joining"
+	"todod/server/raft/peer"
 )
 
 // An image from the time when a cluster had one node knows no peer that could refuse it. So the members call it with a

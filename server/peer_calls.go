@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"todod/server/attempts"
-	"todod/server/internal/calls"
-	"todod/server/internal/consensus"
-	"todod/server/peer"
+	"todod/server/raft/consensus"
+	"todod/server/raft/peer"
+	"todod/server/raft/peer/calls"
 )
 
 // handleCall passes a peer's call to the part that answers it. Package calls lists them.

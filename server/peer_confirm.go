@@ -7,9 +7,9 @@ import (
 
 	"todod/fsm"
 	"todod/server/datadir"
-	"todod/server/internal/calls"
-	"todod/server/internal/consensus"
-	"todod/server/peer"
+	"todod/server/raft/consensus"
+	"todod/server/raft/peer"
+	"todod/server/raft/peer/calls"
 )
 
 // A peer may have joined while this node was away, and may be the leader by now. The members that this node knows confirm its key.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"todod/deploy/need"
-	"todod/server/peer"
+	"todod/server/raft/peer"
 )
 
 // longestTrip is the longest supported round trip. A question over a new connection takes three of them.

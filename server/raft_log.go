@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"todod/server/events"
-	"todod/server/internal/consensus"
+	"todod/server/raft/consensus"
 )
 
 // These types are defined below internal/. Programs rely on their fields all the same.

@@ -20,9 +20,9 @@ import (
 	"todod/deploy/testseed"
 	"todod/fsm"
 	"todod/server/datadir"
+	"todod/server/datadir/offline"
 	"todod/server/nodeerr"
-	"todod/server/offline"
-	"todod/server/raftlog/raftlogtest"
+	"todod/server/raft/raftlog/raftlogtest"
 )
 
 // Recovery continues with the newest log among the survivors, including its uncommitted entries. Returning nodes of the old

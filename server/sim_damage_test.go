@@ -8,7 +8,7 @@ import (
 
 	"todod/fsm"
 	"todod/server/nodeerr"
-	"todod/server/raftlog/raftlogtest"
+	"todod/server/raft/raftlog/raftlogtest"
 )
 
 // The actions of the simulator's stories that damage files.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"todod/server/raftguard"
+	"todod/server/raft/raftguard"
 )
 
 // position is the index and the term of a log entry.

@@ -14,8 +14,8 @@ import (
 
 	"todod/deploy/testseed"
 	"todod/fsm"
+	"todod/server/datadir/offline"
 	"todod/server/nodeerr"
-	"todod/server/offline"
 )
 
 // Of three nodes, one is down, one forgets the last writes without a trace, and the third returns after the other two have elected

@@ -9,7 +9,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"todod/server/internal/consensus"
+	"todod/server/raft/consensus"
 )
 
 // startAlone starts a node that may join another cluster, and returns when it is ready.

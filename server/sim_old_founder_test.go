@@ -12,8 +12,8 @@ import (
 	"todod/deploy/need"
 	"todod/fsm"
 	"todod/fsm/todo"
+	"todod/server/datadir/offline"
 	"todod/server/nodeerr"
-	"todod/server/offline"
 )
 
 // growth is a story in which a cluster grows from one node. Any member is copied at any size, and rolled back in the end.

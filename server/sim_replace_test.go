@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"todod/deploy/need"
-	"todod/server/internal/calls"
+	"todod/server/raft/peer/calls"
 )
 
 // TestReplacements_Slow runs random stories in which new machines take the IDs of old ones, also while a node is away, and until no

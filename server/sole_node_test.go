@@ -9,8 +9,8 @@ import (
 	"testing/synctest"
 
 	"todod/server/datadir"
+	"todod/server/datadir/offline"
 	"todod/server/nodeerr"
-	"todod/server/offline"
 )
 
 // The only node of a cluster gets a file of another cluster, or loses two files at once. It refuses its folder, and

@@ -6,8 +6,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"todod/server/jointoken"
-	"todod/server/offline"
+	"todod/server/datadir/offline"
+	"todod/server/raft/joining/jointoken"
 )
 
 // All nodes share a secret for joining, which the removal of a stolen node revokes. Neither the restore of an older

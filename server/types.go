@@ -4,10 +4,10 @@ import (
 	"time"
 
 	"todod/fsm"
-	"todod/server/internal/alerts"
-	"todod/server/internal/consensus"
 	"todod/server/internal/report"
-	"todod/server/pipeline"
+	"todod/server/jobs/alerts"
+	"todod/server/raft/consensus"
+	"todod/server/raft/pipeline"
 )
 
 // Level is the consistency level of a read.

@@ -17,8 +17,8 @@ import (
 	"todod/server"
 	"todod/server/datadir"
 	"todod/server/dial"
-	"todod/server/jointoken"
 	"todod/server/nodeerr"
+	"todod/server/raft/joining/jointoken"
 )
 
 // serveFlags are the flags of todod serve.

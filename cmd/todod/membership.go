@@ -13,7 +13,7 @@ import (
 	"todod/cmd/todod/internal/operator"
 	"todod/cmd/todod/internal/setup"
 	"todod/httpapi/api"
-	"todod/server/jointoken"
+	"todod/server/raft/joining/jointoken"
 )
 
 // tokenCommand returns 'todod token', which creates and prints a join token.

@@ -21,7 +21,7 @@ import (
 	"todod/server"
 	"todod/server/dial"
 	"todod/server/nodeerr"
-	"todod/server/peer"
+	"todod/server/raft/peer"
 )
 
 // ports holds the listeners for clients: --http, --https and the admin socket.

@@ -6,7 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"todod/cmd/internal/cli"
-	"todod/server/offline"
+	"todod/server/datadir/offline"
 )
 
 // folderReport describes an undamaged folder.

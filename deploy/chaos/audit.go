@@ -7,7 +7,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"todod/fsm"
-	"todod/server/raftlog"
+	"todod/server/raft/raftlog"
 )
 
 // audit checks the committed entries in the logs of stopped nodes. They must be identical on all nodes, terms must never

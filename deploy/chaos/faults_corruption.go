@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"todod/server/raftlog/raftlogtest"
+	"todod/server/raft/raftlog/raftlogtest"
 )
 
 // The files in which bits are flipped. A node with a damaged replica moves the file aside, gets a new one and stays a member.

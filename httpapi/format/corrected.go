@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"todod/fsm/todo"
-	"todod/fsm/todo/fold"
-	"todod/fsm/todo/quick"
 	"todod/httpapi/internal/intake"
+	"todod/httpapi/text/fold"
+	"todod/httpapi/text/quick"
 )
 
 // Release 0.5.0 read some schedules differently. This file records its reading, so that a second import of the same file finds its

@@ -8,8 +8,8 @@ import (
 	"unicode/utf8"
 
 	"todod/fsm/todo"
-	"todod/fsm/todo/fold"
 	"todod/httpapi/internal/intake"
+	"todod/httpapi/text/fold"
 )
 
 // CSV (RFC 4180) is for spreadsheets. An export begins with a byte order mark, without which Excel reads UTF-8 as the local code

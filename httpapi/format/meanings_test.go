@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"todod/fsm/todo/due"
 	"todod/httpapi/internal/intake"
+	"todod/server/calendar/due"
 )
 
 func TestParentsNamedByTitle(t *testing.T) {

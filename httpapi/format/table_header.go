@@ -8,8 +8,8 @@ import (
 	"sync"
 	"unicode"
 
-	"todod/fsm/todo/fold"
 	"todod/httpapi/internal/intake"
+	"todod/httpapi/text/fold"
 )
 
 // foldHeading reduces a heading to its letters, digits and percent signs, without case and accents.

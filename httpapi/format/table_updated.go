@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"todod/fsm/todo/fold"
 	"todod/httpapi/internal/intake"
+	"todod/httpapi/text/fold"
 )
 
 // readUpdated reads the time of the last change. In todod's own table it also keeps the cell for Reflects.

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"todod/server/diskmeter"
+	"todod/server/datadir/diskmeter"
 )
 
 // Event is something that happened to the cluster, as this node saw it.

@@ -13,7 +13,7 @@ import (
 	"slices"
 	"strings"
 
-	"todod/server/raftlog/raftlogtest"
+	"todod/server/raft/raftlog/raftlogtest"
 )
 
 func (o *operator) inflict(n *node, how, file string) {

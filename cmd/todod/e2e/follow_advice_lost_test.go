@@ -14,7 +14,7 @@ import (
 	"slices"
 	"strings"
 
-	"todod/server/raftlog/raftlogtest"
+	"todod/server/raft/raftlog/raftlogtest"
 )
 
 // loseHistory zeroes the victim's log in entries that it has not applied, which looks like a crash. With the node that is behind, it

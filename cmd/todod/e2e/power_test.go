@@ -21,7 +21,7 @@ import (
 	"todod/deploy/need"
 	"todod/deploy/testseed"
 	"todod/httpapi/api"
-	"todod/server/raftlog/segment"
+	"todod/server/raft/raftlog/segment"
 )
 
 // powerCycles is how often the power fails; TODOD_POWER_CYCLES=200 is the long run.

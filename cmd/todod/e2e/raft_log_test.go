@@ -17,7 +17,7 @@ import (
 	"todod/fsm"
 	"todod/fsm/todo"
 	"todod/httpapi/api"
-	"todod/server/raftlog"
+	"todod/server/raft/raftlog"
 )
 
 const logMarker = "MARKER"

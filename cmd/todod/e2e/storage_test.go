@@ -14,7 +14,7 @@ import (
 	"todod/cmd/localnode"
 	"todod/deploy/need"
 	"todod/httpapi/api"
-	"todod/server/diskmeter"
+	"todod/server/datadir/diskmeter"
 )
 
 // tamperWith uses strace to fail or delay each sync of a running node until undo is called.

@@ -16,8 +16,8 @@ import (
 	"todod/deploy/need"
 	"todod/deploy/testseed"
 	"todod/fsm/todo"
-	"todod/fsm/todo/due"
 	"todod/httpapi/api"
+	"todod/server/calendar/due"
 )
 
 // facts has the JSON fields of a to-do, and what follows from them.

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"todod/fsm/todo"
-	"todod/fsm/todo/due"
-	"todod/fsm/todo/recur"
 	"todod/httpapi/internal/intake"
+	"todod/server/calendar/due"
+	"todod/server/calendar/recur"
 )
 
 // atDue is the reminder at the due time.

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
-	"todod/fsm/todo/due"
-	"todod/fsm/todo/recur"
 	"todod/httpapi/internal/intake"
+	"todod/server/calendar/due"
+	"todod/server/calendar/recur"
 )
 
 // EditObject applies a change of a to-do to its calendar object, and returns the to-do that the changed object describes. It

@@ -6,8 +6,8 @@ import (
 	"strconv"
 	"time"
 
-	"todod/fsm/todo/due"
 	"todod/httpapi/internal/intake"
+	"todod/server/calendar/due"
 )
 
 // hourlyRule matches the rules that repeat at an even distance of hours or minutes. A to-do cannot have them as its repeat.

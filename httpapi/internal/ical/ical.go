@@ -16,9 +16,9 @@ import (
 	"unicode/utf8"
 
 	"todod/fsm/todo"
-	"todod/fsm/todo/due"
-	"todod/fsm/todo/recur"
 	"todod/httpapi/internal/intake"
+	"todod/server/calendar/due"
+	"todod/server/calendar/recur"
 )
 
 // iCalendar (RFC 5545) stores a to-do as a VTODO, with every field except id and rev. Fields without a standard property use the

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"todod/fsm/todo"
-	"todod/fsm/todo/due"
 	"todod/httpapi/internal/intake"
+	"todod/server/calendar/due"
 )
 
 // A series and its overrides may stand anywhere in a file. They are matched if they are at most maxApart to-dos and

@@ -5,9 +5,9 @@ import (
 	"strings"
 	"time"
 
-	"todod/fsm/todo/due"
-	"todod/fsm/todo/recur"
 	"todod/httpapi/internal/intake"
+	"todod/server/calendar/due"
+	"todod/server/calendar/recur"
 )
 
 // span is the start and the due time of a VTODO. Either may be missing.

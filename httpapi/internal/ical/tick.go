@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"todod/fsm/todo"
-	"todod/fsm/todo/recur"
 	"todod/httpapi/internal/intake"
+	"todod/server/calendar/recur"
 )
 
 // Clients report a tick of a series as a completed to-do, as a completed occurrence, or by uploading the next date. This file

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
-	"todod/fsm/todo/due"
-	"todod/fsm/todo/recur"
 	"todod/httpapi/internal/intake"
+	"todod/server/calendar/due"
+	"todod/server/calendar/recur"
 )
 
 // vtodo is a to-do that is being read from its VTODOs.

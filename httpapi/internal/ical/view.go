@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"todod/fsm/todo/due"
 	"todod/httpapi/internal/intake"
+	"todod/server/calendar/due"
 )
 
 // ClientView converts between a stored object and the form that phones read rightly. A postponed to-do is one VTODO with the

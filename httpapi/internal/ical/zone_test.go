@@ -8,7 +8,7 @@ import (
 	"time"
 	_ "time/tzdata"
 
-	"todod/fsm/todo/due"
+	"todod/server/calendar/due"
 )
 
 // Each VTIMEZONE is evaluated by RFC 5545, section 3.6.5, and compared with Go's zone data.

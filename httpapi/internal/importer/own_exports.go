@@ -4,11 +4,11 @@ import (
 	"fmt"
 
 	"todod/fsm/todo"
-	"todod/fsm/todo/propose"
 	"todod/httpapi/api"
 	"todod/httpapi/internal/problem"
 	"todod/httpapi/internal/wire"
 	"todod/server"
+	"todod/server/calendar/propose"
 )
 
 // laterFilled has the fields that a first import may have to leave empty, so that a second one of the same file fills them.

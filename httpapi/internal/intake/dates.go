@@ -10,7 +10,7 @@ import (
 	"unicode"
 
 	"todod/fsm/todo"
-	"todod/fsm/todo/fold"
+	"todod/httpapi/text/fold"
 )
 
 // Wall is a date with an optional wall-clock time and zone. A time without a zone is a floating time.

@@ -9,9 +9,9 @@ import (
 	"unicode/utf8"
 
 	"todod/fsm/todo"
-	"todod/fsm/todo/due"
-	"todod/fsm/todo/fold"
-	"todod/fsm/todo/recur"
+	"todod/httpapi/text/fold"
+	"todod/server/calendar/due"
+	"todod/server/calendar/recur"
 )
 
 // MaxRemarks limits the remarks per to-do.

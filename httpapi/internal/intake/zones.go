@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"todod/fsm/todo/due"
+	"todod/server/calendar/due"
 )
 
 // windowsZones maps Windows time zone names to IANA names. The data is from CLDR (windowsZones.xml).

@@ -8,7 +8,7 @@ import (
 	"unicode/utf8"
 
 	"todod/fsm/todo"
-	"todod/fsm/todo/fold"
+	"todod/httpapi/text/fold"
 )
 
 // Max limits the mentions in one text.

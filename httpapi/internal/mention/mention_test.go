@@ -5,7 +5,7 @@ import (
 	"testing"
 	"unicode/utf8"
 
-	"todod/fsm/todo/fold"
+	"todod/httpapi/text/fold"
 )
 
 func found(n Names, text string) string {

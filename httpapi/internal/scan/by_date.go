@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"todod/fsm/todo"
-	"todod/fsm/todo/filter"
+	"todod/httpapi/text/filter"
 )
 
 // dateScan finds a page sorted by date without scanning the whole list. It walks the date index from the end of the previous page

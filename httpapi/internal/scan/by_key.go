@@ -6,7 +6,7 @@ import (
 
 	"todod/fsm"
 	"todod/fsm/todo"
-	"todod/fsm/todo/filter"
+	"todod/httpapi/text/filter"
 )
 
 // ByKey uses the key index to visit the entries of a list that match the filter's "key:" term. It goes in ID order from

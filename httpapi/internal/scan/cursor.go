@@ -6,9 +6,9 @@ import (
 	"hash/fnv"
 
 	"todod/fsm/todo"
-	"todod/fsm/todo/filter"
 	"todod/httpapi/api"
 	"todod/httpapi/internal/problem"
+	"todod/httpapi/text/filter"
 )
 
 // Cursor marks where the next page begins. It is bound to the epoch, the query and the list's internal number, so it survives a

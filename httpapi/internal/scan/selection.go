@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"todod/fsm"
-	"todod/fsm/todo/filter"
+	"todod/httpapi/text/filter"
 )
 
 // FilterPeople returns what a filter needs to know about people. list points to the name of the list that is being scanned.

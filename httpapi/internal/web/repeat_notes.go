@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"todod/fsm/todo"
-	"todod/fsm/todo/propose"
-	"todod/fsm/todo/quick"
-	"todod/fsm/todo/recur"
 	"todod/httpapi/internal/ical"
+	"todod/httpapi/text/quick"
+	"todod/server/calendar/propose"
+	"todod/server/calendar/recur"
 )
 
 // AddNote adds a remark to the Todod-Note header.

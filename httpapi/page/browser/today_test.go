@@ -113,7 +113,7 @@ func TestKeepDateAsLiteralText(t *testing.T) {
 func TestPreviewMatchesStoredTitle(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
-	phrases, err := os.ReadFile("../../../fsm/todo/quick/testdata/phrases.txt")
+	phrases, err := os.ReadFile("../../../httpapi/text/quick/testdata/phrases.txt")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"todod/cmd/todo/internal/config"
-	"todod/fsm/todo/quick"
+	"todod/httpapi/text/quick"
 )
 
 // ParseDate parses a typed date with an optional time. A duration such as 3d or "2 weeks" counts from now.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"todod/cmd/internal/cli"
-	"todod/fsm/todo/fold"
+	"todod/httpapi/text/fold"
 )
 
 // ZoneFolder has a file for each time zone on most systems.

@@ -6,8 +6,8 @@ import (
 
 	"todod/cmd/todo/internal/zones"
 	"todod/fsm/todo"
-	"todod/fsm/todo/due"
 	"todod/httpapi/api"
+	"todod/server/calendar/due"
 )
 
 // localize gives entries the date and the time that they have in the user's zone, in which the tools also take them.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"todod/cmd/todo/internal/app"
-	"todod/fsm/todo/quick"
+	"todod/httpapi/text/quick"
 )
 
 // NoDateWord is the word that stands for the absence of a date.

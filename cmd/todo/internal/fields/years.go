@@ -5,8 +5,8 @@ import (
 
 	"todod/cmd/todo/internal/app"
 	"todod/cmd/todo/internal/terminal"
-	"todod/fsm/todo/quick"
 	"todod/httpapi/api"
+	"todod/httpapi/text/quick"
 )
 
 // TypedSchedule has the date, the start and the repeat as they were typed, by the names of their fields.

@@ -3,7 +3,7 @@ package synonyms
 import (
 	"testing"
 
-	"todod/fsm/todo/filter"
+	"todod/httpapi/text/filter"
 )
 
 func TestTranslateFilter(t *testing.T) {

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"todod/cmd/todo/internal/app"
-	"todod/fsm/todo/fold"
 	"todod/httpapi/api"
+	"todod/httpapi/text/fold"
 )
 
 // likeness says how closely a title fits the typed words. A closer fit has a lower value.

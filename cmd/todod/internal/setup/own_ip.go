@@ -11,8 +11,8 @@ import (
 	"todod/cmd/todod/internal/operator"
 	"todod/httpapi/https"
 	"todod/server"
-	"todod/server/joining"
 	"todod/server/nodeerr"
+	"todod/server/raft/joining"
 )
 
 // ownIP returns the IP address at which peers reach this machine. A node with peers keeps its address while the machine

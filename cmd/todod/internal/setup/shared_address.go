@@ -21,9 +21,9 @@ import (
 	"todod/cmd/internal/cli"
 	"todod/cmd/todod/internal/operator"
 	"todod/httpapi/api"
-	"todod/server/joining"
 	"todod/server/nodeerr"
-	"todod/server/peer"
+	"todod/server/raft/joining"
+	"todod/server/raft/peer"
 )
 
 const (

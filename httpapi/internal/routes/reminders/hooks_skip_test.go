@@ -10,7 +10,7 @@ import (
 
 	"todod/deploy/testseed"
 	"todod/httpapi/internal/apitest"
-	"todod/server/reminders"
+	"todod/server/jobs/reminders"
 )
 
 // answered returns the error of deliver.Client.Post for a status.

@@ -1,4 +1,4 @@
-// Splits texts into words and compares them, as the node's search does in fsm/todo/fold.
+// Splits texts into words and compares them, as the node's search does in httpapi/text/fold.
 
 const minInside = 3; // letters; a shorter text must begin a word
 

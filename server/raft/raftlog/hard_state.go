@@ -1,0 +1,218 @@
+package raftlog
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
+
+	"todod/fsm"
+	"todod/server/raft/raftlog/segment"
+)
+
+// The keys in raft.db.
+var (
+	termKey     = []byte("CurrentTerm")
+	voteTermKey = []byte("LastVoteTerm") // the term of the last vote
+	voteKey     = []byte("LastVoteCand") // the candidate that got it
+	ownerKey    = []byte("Owner")        // see Claim
+	endKey      = []byte("End")          // where the entries ended at a clean stop; empty while the node runs
+
+	// allKeys lists the valid keys. Any other key indicates corruption.
+	allKeys = []string{string(termKey), string(voteTermKey), string(voteKey), string(ownerKey), string(endKey)}
+)
+
+// hardState is Raft's term and vote. With a flipped bit in one of them a node could vote twice in a term, or return to an old
+// one, so each value is stored with a checksum. The values are read when the file is opened and kept in memory. Later damage on
+// disk has no effect until the next start detects it.
+type hardState struct {
+	mu              sync.Mutex
+	values          map[string][]byte
+	pendingVoteTerm []byte // the term of a vote whose candidate is not stored yet
+
+	storing atomic.Bool // a value is being written
+}
+
+// seal appends a checksum to a value. It covers the key too, so that no value is mistaken for another.
+func seal(key, value []byte) []byte {
+	sealed := append(make([]byte, 0, len(value)+crc32.Size), value...)
+	return binary.BigEndian.AppendUint32(sealed, crc32.Update(crc32.Checksum(key, castagnoli), castagnoli, value))
+}
+
+// unseal verifies and strips the checksum. It fails with fsm.ErrDamaged.
+func unseal(key, sealed []byte) ([]byte, error) {
+	end := len(sealed) - crc32.Size
+	holdsTerm := bytes.Equal(key, termKey) || bytes.Equal(key, voteTermKey)
+	wrongSize := holdsTerm && end != 8
+	if end < 0 || wrongSize || !bytes.Equal(sealed, seal(key, sealed[:end])) {
+		return nil, fmt.Errorf("%s has a wrong checksum: %w", key, fsm.ErrDamaged)
+	}
+	return sealed[:end], nil
+}
+
+// readHardState loads the term and the vote from raft.db into memory, and verifies their checksums.
+func (l *Log) readHardState() error {
+	l.hard.values = map[string][]byte{}
+	for _, key := range [][]byte{termKey, voteTermKey, voteKey} {
+		sealed, err := l.bolt.Get(key)
+		if errors.Is(err, raftboltdb.ErrKeyNotFound) {
+			continue
+		}
+		if err == nil {
+			l.hard.values[string(key)], err = unseal(key, sealed)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if term, err := l.GetUint64(termKey); err == nil {
+		l.Term.now.Store(term)
+	}
+	return nil
+}
+
+// Set stores a vote durably: first its candidate, then the term that SetUint64 held back.
+//
+// raft-boltdb has no transaction over two keys. A crash between the two writes leaves the new candidate with the term of the
+// last vote. That is harmless: the current term is already higher, so Raft refuses all requests of that term. And the new vote
+// was not sent. See raftguard/vote_half_written.go for the other order.
+func (l *Log) Set(key, value []byte) error {
+	if err := l.store(key, value); err != nil || !bytes.Equal(key, voteKey) {
+		return err
+	}
+	l.hard.mu.Lock()
+	term := l.hard.pendingVoteTerm
+	l.hard.pendingVoteTerm = nil
+	l.hard.mu.Unlock()
+	if term == nil {
+		return nil
+	}
+	return l.store(voteTermKey, term)
+}
+
+// syncsPerTransaction is the number of syncs in a transaction of bolt: one for the data, and one for the meta page.
+const syncsPerTransaction = 2
+
+// store writes one value of the hard state with its checksum, in a transaction of its own. It reports the time of one
+// sync, and then updates the copy in memory.
+func (l *Log) store(key, value []byte) error {
+	l.hard.storing.Store(true)
+	defer l.hard.storing.Store(false)
+
+	doing := "write the vote"
+	if bytes.Equal(key, termKey) {
+		doing = "write the term"
+	}
+	began := time.Now()
+	err := l.write(doing, func() error {
+		l.opt.Delay(syncsPerTransaction)
+		return l.put(key, seal(key, value))
+	})
+	if err != nil {
+		return err
+	}
+	l.opt.Voted(time.Since(began) / syncsPerTransaction)
+
+	l.hard.mu.Lock()
+	l.hard.values[string(key)] = bytes.Clone(value)
+	l.hard.mu.Unlock()
+	l.opt.Step("hard state: stored " + string(key))
+	return nil
+}
+
+// put writes a row of raft.db, and counts the transaction in the manifest of the segments.
+func (l *Log) put(key, value []byte) error {
+	if err := catchBoltPanic(func() error { return l.bolt.Set(key, value) }); err != nil || l.entries == nil {
+		return err
+	}
+	return l.entries.AdvanceStamp()
+}
+
+// SetUint64 implements raft.StableStore. It stores the current term durably, and waits while Term is locked. The term
+// of a vote is only held in memory until Set has stored the candidate. Otherwise a crash in between would pair the new
+// term with the candidate of an earlier vote.
+func (l *Log) SetUint64(key []byte, value uint64) error {
+	b := binary.BigEndian.AppendUint64(nil, value)
+	if bytes.Equal(key, voteTermKey) {
+		l.hard.mu.Lock()
+		defer l.hard.mu.Unlock()
+		l.hard.pendingVoteTerm = b
+		return nil
+	}
+	if !bytes.Equal(key, termKey) {
+		return l.store(key, b)
+	}
+	if l.Term.Load() == value {
+		return nil // before the lock, because a heartbeat's handler gets here while it holds the lock
+	}
+	l.Term.Lock()
+	defer l.Term.Unlock()
+	if err := l.store(key, b); err != nil {
+		return err
+	}
+	l.Term.now.Store(value)
+	return nil
+}
+
+// Voting reports whether a term or a vote is being stored.
+func (l *Log) Voting() bool { return l.hard.storing.Load() }
+
+// VotedIn reports whether the stored vote has this term.
+func (l *Log) VotedIn(term uint64) bool {
+	voted, err := l.GetUint64(voteTermKey)
+	return err == nil && voted == term
+}
+
+// SetTerm stores the term of a log that Raft has not used yet.
+func (l *Log) SetTerm(term uint64) error { return l.SetUint64(termKey, term) }
+
+// Get returns the term or the vote, or raftboltdb.ErrKeyNotFound. Raft recognizes a new log by the text of this error.
+func (l *Log) Get(key []byte) ([]byte, error) {
+	l.hard.mu.Lock()
+	defer l.hard.mu.Unlock()
+	value, ok := l.hard.values[string(key)]
+	if !ok {
+		return nil, raftboltdb.ErrKeyNotFound
+	}
+	return bytes.Clone(value), nil
+}
+
+// GetUint64 is Get for numbers.
+func (l *Log) GetUint64(key []byte) (uint64, error) {
+	b, err := l.Get(key)
+	if err != nil {
+		return 0, err
+	}
+	return binary.BigEndian.Uint64(b), nil
+}
+
+// readEnd returns where the entries ended at the last stop, nil if that was a crash.
+func (l *Log) readEnd() (*segment.End, error) {
+	sealed, err := l.bolt.Get(endKey)
+	if errors.Is(err, raftboltdb.ErrKeyNotFound) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	value, err := unseal(endKey, sealed)
+	if err != nil || len(value) != 12 { // index (8 bytes) and checksum (4); a crash leaves the value empty
+		return nil, err
+	}
+	return &segment.End{Index: binary.BigEndian.Uint64(value), Sum: binary.BigEndian.Uint32(value[8:])}, nil
+}
+
+// writeEnd stores the end of the log. nil marks the node as running.
+func (l *Log) writeEnd(end *segment.End) error {
+	var value []byte
+	if end != nil {
+		value = binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint64(nil, end.Index), end.Sum)
+	}
+	return l.write("write the end of the log", func() error { return l.put(endKey, seal(endKey, value)) })
+}

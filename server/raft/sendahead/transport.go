@@ -1,0 +1,45 @@
+// Package sendahead lets followers sync a log entry while their leader does (the Raft thesis, section 10.2.1).
+//
+// hashicorp/raft syncs an entry before it sends it, so a write waits for two syncs in a row. This package sends Raft's
+// next message early, on Raft's own pipeline, and keeps the answer until Raft asks to send that message. So no entry
+// travels twice, followers get only ordinary messages, and an entry still commits only after the leader's own sync.
+//
+// A leader that fails during its sync lacks an entry that followers have, and a later leader may commit that entry.
+// The failed leader never leads the same term again, so no other entry gets the same index and term.
+package sendahead
+
+import (
+	"context"
+	"sync"
+
+	"github.com/hashicorp/raft"
+
+	"todod/server/raft/raftguard"
+)
+
+// Transport is Raft's transport, with pipelines that can send an entry ahead.
+type Transport struct {
+	*raftguard.Transport
+	pipelines sync.Map // raft.ServerID -> *pipeline
+}
+
+// AppendEntriesPipeline implements raft.Transport.
+func (t *Transport) AppendEntriesPipeline(id raft.ServerID, to raft.ServerAddress) (raft.AppendPipeline, error) {
+	inner, err := t.Transport.AppendEntriesPipeline(id, to)
+	if err != nil {
+		return nil, err
+	}
+
+	p := newPipeline(inner)
+	t.pipelines.Store(id, p)
+	context.AfterFunc(p.ctx, func() { t.pipelines.CompareAndDelete(id, p) })
+	return p, nil
+}
+
+// Send sends a follower the entry that the leader is about to store, with the leader's commit index.
+// It skips a follower that is down or behind, and never blocks.
+func (t *Transport) Send(follower raft.ServerID, entry raft.Log, commitIndex uint64) {
+	if p, ok := t.pipelines.Load(follower); ok {
+		p.(*pipeline).offer(entry, commitIndex)
+	}
+}
