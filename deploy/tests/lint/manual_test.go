@@ -76,7 +76,7 @@ func TestTourNamesWhatExists(t *testing.T) {
 	for _, m := range links {
 		receiver, name, file := m[1], m[2], m[3]
 		if receiver != "" {
-			receiver = `\(\w+ \*?` + receiver + `\) `
+			receiver = `\(\w+ \*?` + receiver + `(\[\w+\])?\) `
 		}
 		if !regexp.MustCompile(`(?m)^func ` + receiver + name + `[(\[]`).MatchString(readFile(t, file)) {
 			t.Errorf("the tour links %s, which that file does not declare", m[0])
