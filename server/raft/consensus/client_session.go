@@ -49,8 +49,8 @@ func (g *Group) sessionTimedOut(hadLeader bool) error {
 // requestSession asks the leader to open this process's client session, under which its writes are numbered.
 // Asking twice returns the same session.
 func (g *Group) requestSession() error {
-	if session, number, ok := g.session.Next(); ok { // another caller opened it meanwhile
-		g.session.Done(session, number)
+	if session, number, ok := g.session.next(); ok { // another caller opened it meanwhile
+		g.session.done(session, number)
 		return nil
 	}
 
@@ -68,7 +68,7 @@ func (g *Group) requestSession() error {
 	if res.Code == fsm.MemberKnown { // the cluster knows this node as removed
 		return nodeerr.Refuse(nodeerr.Stopping, "node %s was removed from its cluster: ask another node", g.id)
 	}
-	g.session.Start(res.Value)
+	g.session.start(res.Value)
 	return nil
 }
 

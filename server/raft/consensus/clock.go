@@ -5,15 +5,14 @@ import (
 	"time"
 
 	"todod/fsm"
-	"todod/server/raft/consensus/clocks"
 )
 
 // minJump is the shortest jump of the cluster's time that the log records.
 const minJump = fsm.MinJump * time.Millisecond
 
-// clockState is the result of one comparison of the voters' clocks. Its times are those at Comparison.At.
+// clockState is the result of one comparison of the voters' clocks. Its times are those at clockComparison.at.
 type clockState struct {
-	clocks.Comparison
+	clockComparison
 	agreeing       int   // voters whose clocks are near the median
 	majorityAgrees bool  // they are a majority
 	logged         int64 // the time in the log, Unix ms
@@ -26,10 +25,10 @@ type clockState struct {
 // wall is this node's clock, and offsets has each known voter's clock relative to wall. logTime is the newest time in
 // the log in Unix ms, or 0. previous is the last result, or nil.
 func compareClocks(previous *clockState, wall time.Time, offsets []time.Duration, voters int, logTime int64) *clockState {
-	state := &clockState{Comparison: *clocks.Compare(wall, offsets, voters), logged: logTime, continuedLogTime: time.UnixMilli(logTime)}
+	state := &clockState{clockComparison: *compareWithMedian(wall, offsets, voters), logged: logTime, continuedLogTime: time.UnixMilli(logTime)}
 	for _, offset := range offsets {
-		// state.Offset is this node's clock minus the median, so the sum is that voter's distance from the median.
-		if (offset + state.Offset).Abs() <= maxClockOffset {
+		// state.offset is this node's clock minus the median, so the sum is that voter's distance from the median.
+		if (offset + state.offset).Abs() <= maxClockOffset {
 			state.agreeing++
 		}
 	}
@@ -37,22 +36,22 @@ func compareClocks(previous *clockState, wall time.Time, offsets []time.Duration
 
 	// Continue the log's time by the monotonic clock, unless that time was set back.
 	if previous != nil && previous.logged != 0 && previous.logged <= logTime {
-		state.continuedLogTime = later(state.continuedLogTime, previous.continuedLogTime.Add(state.At.Sub(previous.At)))
+		state.continuedLogTime = later(state.continuedLogTime, previous.continuedLogTime.Add(state.at.Sub(previous.at)))
 	}
 
 	switch {
 	case state.majorityAgrees:
-		state.stampTime = state.Wall
-		if state.Offset.Abs() > maxClockOffset { // else this node's clock is more exact than the estimates
-			state.stampTime = state.Wall.Add(-state.Offset)
+		state.stampTime = state.wall
+		if state.offset.Abs() > maxClockOffset { // else this node's clock is more exact than the estimates
+			state.stampTime = state.wall.Add(-state.offset)
 		}
 		if state.continuedLogTime.After(state.stampTime) { // it must not drift ahead of the majority
 			state.continuedLogTime = later(state.stampTime, time.UnixMilli(logTime))
 		}
-	case state.Known: // the clocks disagree, so only the earliest may move the time on
-		state.stampTime = later(state.continuedLogTime, state.Wall.Add(slices.Min(offsets)))
+	case state.known: // the clocks disagree, so only the earliest may move the time on
+		state.stampTime = later(state.continuedLogTime, state.wall.Add(slices.Min(offsets)))
 	case logTime == 0: // a new cluster has no other source of time
-		state.stampTime = state.Wall
+		state.stampTime = state.wall
 	default: // too few clocks are known
 		state.stampTime = state.continuedLogTime
 	}
@@ -68,7 +67,7 @@ func later(a, b time.Time) time.Time {
 
 // stamp returns the time for a log entry in Unix ms. It is before the time in the log if the clocks are behind.
 // Only Apply may raise it to that time. If the leader did, an entry in flight would undo a step back.
-func (c *clockState) stamp() int64 { return c.stampTime.Add(time.Since(c.At)).UnixMilli() }
+func (c *clockState) stamp() int64 { return c.stampTime.Add(time.Since(c.at)).UnixMilli() }
 
 // jumps reports whether the stamp is a jump from the time in the log.
 func (c *clockState) jumps(logged int64) bool {
@@ -117,7 +116,7 @@ func (p *peerState) wallClock() (now time.Time, known bool) {
 // clock returns the last comparison. It makes a new one if this node's clock was set since, or the cluster's time went back.
 func (g *Group) clock() *clockState {
 	c := g.peers.clock.Load()
-	if c == nil || c.Step(g.cfg.Now()).Abs() > maxClockOffset || g.replica.Time() < c.logged {
+	if c == nil || c.step(g.cfg.Now()).Abs() > maxClockOffset || g.replica.Time() < c.logged {
 		return g.peers.measureClock()
 	}
 	return c
@@ -127,7 +126,7 @@ func (g *Group) clock() *clockState {
 func (g *Group) now() int64 {
 	c, logged := g.clock(), g.replica.Time()
 	if c.jumps(logged) && !c.confirmed() {
-		return max(c.continuedLogTime.Add(time.Since(c.At)).UnixMilli(), logged)
+		return max(c.continuedLogTime.Add(time.Since(c.at)).UnixMilli(), logged)
 	}
 	return max(c.stamp(), logged)
 }
@@ -149,9 +148,9 @@ func (g *Group) ClockError(id string) time.Duration {
 
 	reference := time.UnixMilli(g.now())
 	if comparison.majorityAgrees {
-		reference = comparison.Now()
+		reference = comparison.now()
 	}
-	if offset := memberClock.Sub(reference); known && comparison.Known && offset.Abs() > maxClockOffset {
+	if offset := memberClock.Sub(reference); known && comparison.known && offset.Abs() > maxClockOffset {
 		return offset
 	}
 	return 0
@@ -169,7 +168,7 @@ type ClusterTime struct {
 // ClusterTime returns the time of the cluster, and how it compares with the clocks.
 func (g *Group) ClusterTime() ClusterTime {
 	c, now := g.clock(), g.now()
-	t := ClusterTime{Now: time.UnixMilli(now), Disagree: c.Known && !c.majorityAgrees, Ahead: c.behind(g.replica.Time()),
+	t := ClusterTime{Now: time.UnixMilli(now), Disagree: c.known && !c.majorityAgrees, Ahead: c.behind(g.replica.Time()),
 		Held: time.Duration(g.replica.HeldTime(now)) * time.Millisecond}
 	if c.majorityAgrees {
 		t.Agreed = time.UnixMilli(c.stamp())

@@ -22,7 +22,7 @@ func (l *Leadership) timestamp() (int64, error) {
 	}
 	g := l.g
 	clock := g.clock()
-	if !clock.Known {
+	if !clock.known {
 		return 0, nodeerr.Refuse(nodeerr.Clock, "the leader %s has not compared its clock with the other nodes yet: try again", g.id)
 	}
 	stamp := clock.stamp()
@@ -91,12 +91,12 @@ func (l *Leadership) watchClock() {
 	for tick.Wait(l.ctx, tick.Until(time.Second)) {
 		l.logTimeChange()
 		clock := g.clock()
-		ownClockWrong := clock.majorityAgrees && clock.Offset.Abs() > maxClockOffset
+		ownClockWrong := clock.majorityAgrees && clock.offset.Abs() > maxClockOffset
 		if !ownClockWrong || clock.behind(g.replica.Time()) > 0 { // a majority far behind the log may itself be wrong
 			continue
 		}
 		if successor := g.voterWithRightClock(); successor != "" {
-			g.log.Error("the clock is off, transferring leadership", "offset", clock.Offset, "peer", successor)
+			g.log.Error("the clock is off, transferring leadership", "offset", clock.offset, "peer", successor)
 			if err := g.transferLeadership(l.ctx, successor); err != nil {
 				g.log.Warn("leadership transfer failed", "err", err)
 			}

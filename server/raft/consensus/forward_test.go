@@ -9,7 +9,6 @@ import (
 
 	"todod/fsm"
 	"todod/server/nodeerr"
-	"todod/server/raft/consensus/clientsession"
 	"todod/server/raft/pipeline"
 )
 
@@ -82,7 +81,7 @@ func TestAwaitSessionDoesNotSpin(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		tries := 0
-		_, _, err := new(clientsession.Numbers).Await(ctx, func(context.Context) error { tries++; return nil })
+		_, _, err := new(sessionNumbers).await(ctx, func(context.Context) error { tries++; return nil })
 		if err == nil || nodeerr.As(err).Kind != nodeerr.Timeout || nodeerr.As(err).Outcome != nodeerr.NotApplied {
 			t.Errorf("the error is %v, want a timeout that was not applied", err)
 		}

@@ -19,7 +19,6 @@ import (
 	"todod/server/internal/remedy"
 	"todod/server/internal/tasks"
 	"todod/server/nodeerr"
-	"todod/server/raft/consensus/clientsession"
 	"todod/server/raft/peer"
 	"todod/server/raft/raftguard"
 	"todod/server/raft/raftlog"
@@ -54,7 +53,7 @@ type Group struct {
 	snapshotsSent     snapshotCounter
 	timeoutPeak       timeoutPeak
 	logHold           raftguard.LogHold
-	session           clientsession.Numbers
+	session           sessionNumbers
 	openingSession    chan struct{} // held while the client session is being opened
 	forwarder         *forwarder
 	peers             *peerHealth

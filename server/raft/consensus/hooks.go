@@ -88,10 +88,10 @@ func (h Hooks) SnapshotsSent(to string) []time.Time {
 // client session. Each call of forward sends a copy to the leader, and done marks the number as finished.
 func (h Hooks) Duplicate(ctx context.Context, cmd fsm.Command, list string) (forward func() (fsm.Result, error), done func(), err error) {
 	g := h.g
-	if cmd.Session, cmd.Number, err = g.session.Await(ctx, g.openSession); err != nil {
+	if cmd.Session, cmd.Number, err = g.session.await(ctx, g.openSession); err != nil {
 		return nil, nil, err
 	}
-	cmd.Low = g.session.Lowest()
+	cmd.Low = g.session.lowest()
 	body := encodeForward([]*pipeline.Request{{Cmd: cmd, List: list}})
 
 	forward = func() (fsm.Result, error) {
@@ -109,6 +109,6 @@ func (h Hooks) Duplicate(ctx context.Context, cmd fsm.Command, list string) (for
 		}
 		return withSessionError(answers[0].res, answers[0].err)
 	}
-	done = func() { g.session.Done(cmd.Session, cmd.Number) }
+	done = func() { g.session.done(cmd.Session, cmd.Number) }
 	return forward, done, nil
 }

@@ -105,7 +105,7 @@ func (l *Leadership) run() {
 // awaitClocks waits up to a second until the other nodes have answered a ping with their clocks. It returns false if
 // the leadership ends meanwhile.
 func (l *Leadership) awaitClocks() bool {
-	for tries := 0; tries < 100 && !l.g.clock().Known; tries++ {
+	for tries := 0; tries < 100 && !l.g.clock().known; tries++ {
 		if !tick.Wait(l.ctx, 10*time.Millisecond) {
 			return false
 		}

@@ -47,7 +47,7 @@ var gauges = []struct {
 	{"mark_agreed_index", "Last log entry at which this node's hashes were those of a majority.",
 		func(g *Group) float64 { return float64(g.divergence.lastAgreedIndex.Load()) }},
 	{"clock_offset_seconds", "This node's clock against the median of the voters.",
-		func(g *Group) float64 { return g.clock().Offset.Seconds() }},
+		func(g *Group) float64 { return g.clock().offset.Seconds() }},
 }
 
 // memberMetrics describes the members of the cluster, on the leader only.

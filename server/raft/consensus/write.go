@@ -45,21 +45,21 @@ type write struct {
 // certainly not applied, it starts again in a new session.
 func (w *write) run(ctx context.Context) (fsm.Result, error) {
 	for {
-		session, number, err := w.g.session.Await(ctx, w.g.openSession)
+		session, number, err := w.g.session.await(ctx, w.g.openSession)
 		if err != nil {
 			return fsm.Result{}, w.withOutcome(err)
 		}
 		w.cmd.Session, w.cmd.Number = session, number
 
 		res, err := withSessionError(w.try(ctx))
-		w.g.session.Done(session, number)
+		w.g.session.done(session, number)
 		var closed *sessionError
 		if !errors.As(err, &closed) {
 			return res, w.withOutcome(err)
 		}
 
 		if closed.code == fsm.SessionClosed {
-			w.g.session.End(session)
+			w.g.session.end(session)
 		}
 		// A new session would not recognize a duplicate. A closed number may have been applied, and its result
 		// forgotten.
@@ -95,7 +95,7 @@ func (w *write) try(ctx context.Context) (res fsm.Result, err error) {
 			return res, err
 		}
 
-		w.cmd.Low = w.g.session.Lowest() // lets the replicas forget the results of lower numbers
+		w.cmd.Low = w.g.session.lowest() // lets the replicas forget the results of lower numbers
 		res, err = leader.send(ctx, w)
 		if err == nil {
 			return res, nil

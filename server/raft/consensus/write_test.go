@@ -121,10 +121,10 @@ func TestFollowerErrors(t *testing.T) {
 
 		// Restart the session's numbering, so that the next write reuses a number that the cluster has closed.
 		// The node cannot know whether the first command with that number was applied.
-		session, number, _ := g.session.Next()
-		g.session.Done(session, number)
-		g.session.End(session)
-		g.session.Start(session)
+		session, number, _ := g.session.next()
+		g.session.done(session, number)
+		g.session.end(session)
+		g.session.start(session)
 		s.wantWriteError(id, nodeerr.Timeout, nodeerr.Unknown, "session was closed")
 	})
 }

@@ -1,4 +1,4 @@
-package clocks
+package consensus
 
 import (
 	"testing"
@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// Compare takes the median of the clocks as the time, if a majority of them is known, and otherwise the node's own
-// clock. That time keeps running, and Step measures a later jump of the node's clock.
-func TestCompare(t *testing.T) {
+// compareWithMedian takes the median of the clocks as the time, if a majority of them is known, and otherwise the
+// node's own clock. That time keeps running, and step measures a later jump of the node's clock.
+func TestCompareWithMedian(t *testing.T) {
 	const year = 365 * 24 * time.Hour
 	for name, c := range map[string]struct {
 		ownError  time.Duration   // of the node's clock, against the true time
@@ -24,12 +24,12 @@ func TestCompare(t *testing.T) {
 		"the node's is one of four": {time.Hour, []time.Duration{0, -time.Hour, -time.Hour}, 4, 0},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			got := Compare(time.Now().Add(c.ownError), c.ahead, c.clocks)
+			got := compareWithMedian(time.Now().Add(c.ownError), c.ahead, c.clocks)
 			time.Sleep(time.Minute)
-			if off := time.Until(got.Now()); off != c.wantError {
+			if off := time.Until(got.now()); off != c.wantError {
 				t.Errorf("%s: the median is off by %s, want %s", name, off, c.wantError)
 			}
-			if step := got.Step(time.Now().Add(c.ownError + time.Second)); step != time.Second {
+			if step := got.step(time.Now().Add(c.ownError + time.Second)); step != time.Second {
 				t.Errorf("%s: the clock was set by %s, want a second", name, step)
 			}
 		})
