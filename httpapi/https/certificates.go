@@ -145,13 +145,8 @@ func (c *Certificates) Due() (n int) {
 	return n
 }
 
-// Trusted reports whether this node has a publicly trusted certificate. It assumes that a certificate file is trusted.
-func (c *Certificates) Trusted() bool {
-	all := c.Status()
-	return len(all) > 0 && c.TrustedAt(all[0].Host)
-}
-
-// TrustedAt is like Trusted for one host.
+// TrustedAt reports whether this node has a publicly trusted certificate for a host. It assumes that a certificate file
+// is trusted.
 func (c *Certificates) TrustedAt(host string) bool {
 	if o := c.orders.Load(); o != nil {
 		cert := o.find(host)

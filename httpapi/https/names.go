@@ -13,11 +13,6 @@ import (
 // Names returns the names and addresses that people use for the cluster, as far as this node knows.
 func (c *Certificates) Names() []string { return c.readShared().names }
 
-// AddName adds a host name or an address that people use for the cluster.
-func (c *Certificates) AddName(ctx context.Context, name string) error {
-	return c.changeNames(ctx, func(names []string) []string { return withNames(names, name) })
-}
-
 // SetNames adds and removes names, and ends the pauses after failed orders. It also removes other names for which no order has
 // ever succeeded, since they were probably mistyped.
 func (c *Certificates) SetNames(ctx context.Context, add, remove []string) error {

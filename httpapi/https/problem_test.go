@@ -80,7 +80,7 @@ func withStoredCertificate(t *testing.T, name string, lasts time.Duration) (*Cer
 	_, c := serve(t, Config{ACME: "https://127.0.0.1:1/dir"})
 	c.Use(n)
 	c.setHost(name, 443)
-	must(t, c.AddName(t.Context(), name))
+	must(t, c.addName(t.Context(), name))
 
 	_, key, cert, err := sign(&x509.Certificate{DNSNames: []string{name}, NotBefore: time.Now(), NotAfter: time.Now().Add(lasts)}, nil)
 	must(t, err)

@@ -107,7 +107,7 @@ func TestRenewalWithoutTheACMEServer_Slow(t *testing.T) {
 	const name = "todo.example.org"
 	host := name
 	c.host.Store(&host)
-	waitUntil(t, "a leader", func() bool { return c.AddName(t.Context(), name) == nil })
+	waitUntil(t, "a leader", func() bool { return c.addName(t.Context(), name) == nil })
 	o := newOrders(c, n, 443)
 	c.orders.Store(o)
 	shows := func() *x509.Certificate {
@@ -129,7 +129,7 @@ func TestRenewalWithoutTheACMEServer_Slow(t *testing.T) {
 	}
 
 	server.start()
-	if s := attempt(); s.Error != "" || s.due || !c.Trusted() {
+	if s := attempt(); s.Error != "" || s.due || !c.trusted() {
 		t.Fatalf("want a trusted certificate that is not due, got %+v\n%s", s, &log)
 	}
 	first := shows()
@@ -163,4 +163,10 @@ func waitUntil(t *testing.T, what string, reached func() bool) {
 			t.Fatalf("timed out waiting for %s", what)
 		}
 	}
+}
+
+// trusted reports whether this node has a publicly trusted certificate for its first host.
+func (c *Certificates) trusted() bool {
+	all := c.Status()
+	return len(all) > 0 && c.TrustedAt(all[0].Host)
 }

@@ -11,8 +11,8 @@ import (
 // nextMark follows the ID in the name of a new folder until that is complete. The plus sign is in no node ID.
 const nextMark = "+next"
 
-// AwaitsJoin reports whether the node has asked to join a cluster, and has no data.
-func (f *Folder) AwaitsJoin() bool {
+// awaitsJoin reports whether the node has asked to join a cluster, and has no data.
+func (f *Folder) awaitsJoin() bool {
 	return f.Phase == Joining && !f.isAside() && !f.Has(HardStateFile) && !f.Has(ReplicaFile)
 }
 
@@ -21,11 +21,11 @@ func (f *Folder) isAside() bool { return filepath.Base(f.Dir) != f.ID }
 
 // Rejoin makes the stopped node join with a token at its next start, as a new member with the same ID. Call it on a result
 // of OpenToRejoin. It moves the folder aside, and returns its new path. A new folder takes its place, with copies of the
-// files that keep names. If the node AwaitsJoin, only its token and key change, and aside is "".
+// files that keep names. If the node awaitsJoin, only its token and key change, and aside is "".
 //
 // The error is an *nodeerr.Exit. After an error or a crash, Rejoin can be called again.
 func (f *Folder) Rejoin(token string, nonVoter bool, keep []string) (aside string, err error) {
-	if f.AwaitsJoin() {
+	if f.awaitsJoin() {
 		return "", f.storeToken(token, nonVoter)
 	}
 

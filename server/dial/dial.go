@@ -11,11 +11,11 @@ import (
 	"time"
 )
 
-// Stagger is how long an attempt may take before the next one begins: the "Connection Attempt Delay" of RFC 8305.
-const Stagger = 250 * time.Millisecond
+// stagger is how long an attempt may take before the next one begins: the "Connection Attempt Delay" of RFC 8305.
+const stagger = 250 * time.Millisecond
 
 // First calls try for each address and returns the first result without an error. It begins with the next address when
-// an attempt fails or takes longer than Stagger. Attempts must end when their context does; later results are closed.
+// an attempt fails or takes longer than stagger. Attempts must end when their context does; later results are closed.
 // If all fail, the error wraps the error of each.
 func First[C io.Closer](ctx context.Context, addrs []string, try func(context.Context, string) (C, error)) (first C, err error) {
 	switch len(addrs) {
@@ -52,7 +52,7 @@ func First[C io.Closer](ctx context.Context, addrs []string, try func(context.Co
 				conn, err := try(ctx, addr)
 				results <- result{conn, err}
 			}()
-			next.Reset(Stagger)
+			next.Reset(stagger)
 		case r := <-results:
 			running--
 			switch {

@@ -18,7 +18,7 @@ type attempt struct {
 
 func (a *attempt) Close() error { a.closed = true; return nil }
 
-// First dials the addresses in order, and returns the first connection. The next attempt begins after Stagger, or as
+// First dials the addresses in order, and returns the first connection. The next attempt begins after stagger, or as
 // soon as an attempt fails. Plain numbers in the table are nanoseconds of virtual time.
 func TestFirst(t *testing.T) {
 	refused := errors.New("refused")
@@ -30,10 +30,10 @@ func TestFirst(t *testing.T) {
 		took  time.Duration
 	}{
 		"the only one":           {outcomes{"a": {after: time.Second}}, "a", time.Second},
-		"the first is dead":      {outcomes{"a": {after: never}, "b": {after: 10}}, "b", Stagger + 10},
+		"the first is dead":      {outcomes{"a": {after: never}, "b": {after: 10}}, "b", stagger + 10},
 		"the first refuses":      {outcomes{"a": {after: 5, err: refused}, "b": {after: 10}}, "b", 15},
-		"two are dead":           {outcomes{"a": {after: never}, "b": {after: never}, "c": {after: 10}}, "c", 2*Stagger + 10},
-		"the slow one is faster": {outcomes{"a": {after: Stagger + 5}, "b": {after: 10}}, "a", Stagger + 5},
+		"two are dead":           {outcomes{"a": {after: never}, "b": {after: never}, "c": {after: 10}}, "c", 2*stagger + 10},
+		"the slow one is faster": {outcomes{"a": {after: stagger + 5}, "b": {after: 10}}, "a", stagger + 5},
 		"all refuse":             {outcomes{"a": {after: 5, err: refused}, "b": {after: 5, err: refused}}, "", 10},
 		"none answers":           {outcomes{"a": {after: never}, "b": {after: never}}, "", 2 * time.Second},
 		"there is none":          {nil, "", 0},

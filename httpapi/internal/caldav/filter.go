@@ -53,16 +53,16 @@ func (u Unsupported) Error() string { return string(u) }
 
 // The preconditions of RFC 4791, section 7.8.
 const (
-	ErrFilter      Unsupported = "valid-filter"
-	ErrUnsupported Unsupported = "supported-filter"
-	ErrCollation   Unsupported = "supported-collation"
+	errFilter      Unsupported = "valid-filter"
+	errUnsupported Unsupported = "supported-filter"
+	errCollation   Unsupported = "supported-collation"
 )
 
 // NewFilter checks a filter element. It fails with an Unsupported.
 func NewFilter(filter *Element) (*Filter, error) {
 	root := filter.Child(Cal, "comp-filter")
 	if root == nil || root.Attribute("name") != "VCALENDAR" {
-		return nil, ErrFilter
+		return nil, errFilter
 	}
 	return &Filter{root}, checkFilter(root)
 }
@@ -76,20 +76,20 @@ func checkFilter(parent *Element) error {
 		switch child.Name.Local {
 		case "comp-filter", "prop-filter", "param-filter":
 			if child.Attribute("name") == "" {
-				return ErrFilter
+				return errFilter
 			}
 		case "time-range":
 			if _, _, ok := timeRange(child); !ok {
-				return ErrFilter
+				return errFilter
 			}
 			if parent.Attribute("name") == "VALARM" { // clients compute alarms themselves
-				return ErrUnsupported
+				return errUnsupported
 			}
 		case "text-match":
 			switch child.Attribute("collation") {
 			case "", "default", "i;ascii-casemap", "i;octet", "i;unicode-casemap":
 			default:
-				return ErrCollation
+				return errCollation
 			}
 		}
 

@@ -111,11 +111,11 @@ func TestPropertiesAndParameters(t *testing.T) {
 		}
 	}
 	for inner, want := range map[string]error{
-		`<time-range start="20130902T000000Z" end="20130901T000000Z"/>`: ErrFilter,
-		`<time-range start="today"/>`:                                   ErrFilter,
-		`<prop-filter/>`:                                                ErrFilter,
-		`<prop-filter name="A"><text-match collation="i;klingon">a</text-match></prop-filter>`: ErrCollation,
-		`<comp-filter name="VALARM"><time-range start="20130902T000000Z"/></comp-filter>`:      ErrUnsupported,
+		`<time-range start="20130902T000000Z" end="20130901T000000Z"/>`: errFilter,
+		`<time-range start="today"/>`:                                   errFilter,
+		`<prop-filter/>`:                                                errFilter,
+		`<prop-filter name="A"><text-match collation="i;klingon">a</text-match></prop-filter>`: errCollation,
+		`<comp-filter name="VALARM"><time-range start="20130902T000000Z"/></comp-filter>`:      errUnsupported,
 	} {
 		if _, err := filter(t, inner); err != want {
 			t.Errorf("%s: %v, want %v", inner, err, want)

@@ -29,8 +29,8 @@ type Element struct {
 	Text     string // all character data directly in it
 }
 
-// ErrXML is the error for a body that is not XML or exceeds a limit.
-var ErrXML = errors.New("the body must be XML without a DOCTYPE, nested at most 32 deep")
+// errXML is the error for a body that is not XML or exceeds a limit.
+var errXML = errors.New("the body must be XML without a DOCTYPE, nested at most 32 deep")
 
 // Parse parses a request body. It returns nil for an empty body. It refuses a DOCTYPE, which rules out custom entities.
 func Parse(body []byte) (*Element, error) {
@@ -47,18 +47,18 @@ func Parse(body []byte) (*Element, error) {
 			return root, nil
 		}
 		if err != nil {
-			return nil, ErrXML
+			return nil, errXML
 		}
 
 		switch token := token.(type) {
 		case xml.Directive: // such as a DOCTYPE
-			return nil, ErrXML
+			return nil, errXML
 		case xml.StartElement:
 			element := &Element{Name: token.Name, Attr: token.Attr}
 			isSecondRoot := len(open) == 0 && root != nil
 			switch {
 			case len(open) == maxDepth || isSecondRoot:
-				return nil, ErrXML
+				return nil, errXML
 			case len(open) == 0:
 				root = element
 			default:

@@ -11,8 +11,8 @@ import (
 	"todod/httpapi/text/fold"
 )
 
-// Max limits the mentions in one text.
-const Max = 32
+// maxMentions limits the mentions in one text.
+const maxMentions = 32
 
 // kind says which of a person's names a name is. A lower kind wins over a higher one.
 type kind int
@@ -61,7 +61,7 @@ func (n Names) Find(text string) (found []todo.Mention) {
 	}
 	mentionEnd, inWord, inURL := 0, false, false
 	for pos, r := range text {
-		if r == '@' && pos >= mentionEnd && !inWord && !inURL && len(found) < Max {
+		if r == '@' && pos >= mentionEnd && !inWord && !inURL && len(found) < maxMentions {
 			if person, size := n.longest(text[pos+1:]); person != "" {
 				mentionEnd = pos + 1 + size
 				found = append(found, todo.Mention{Person: person, From: pos, To: mentionEnd})

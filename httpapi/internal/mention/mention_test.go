@@ -50,7 +50,7 @@ func TestFind(t *testing.T) {
 			t.Errorf("%q has %q, want %q", text, got, want)
 		}
 	}
-	if got := len(n.Find(strings.Repeat("@eve ", 800))); got != Max {
+	if got := len(n.Find(strings.Repeat("@eve ", 800))); got != maxMentions {
 		t.Errorf("found %d", got)
 	}
 }
@@ -83,7 +83,7 @@ func FuzzFind(f *testing.F) {
 			}
 			end = m.To
 		}
-		if len(all) > Max || found(n, text) != found(reversed, text) {
+		if len(all) > maxMentions || found(n, text) != found(reversed, text) {
 			t.Fatalf("%q has %q, and %q with the people in reverse", text, found(n, text), found(reversed, text))
 		}
 	})

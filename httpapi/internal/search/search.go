@@ -42,13 +42,6 @@ type Query struct {
 	Cache *Cache       // nil for none; it changes no result
 }
 
-// Found is an entry that matches.
-type Found struct {
-	List  string
-	Entry todo.Entry
-	Near  bool // it is only a fuzzy match
-}
-
 // Hits returns the best matches in a view, up to one more than the limit. If nothing matches, it tries parts of words and
 // similar words while time remains, and near reports that it found such matches. It returns only errors from q.Pause.
 func Hits(v View, q Query) (best []Hit, near bool, err error) {

@@ -243,12 +243,19 @@ func (s *store) fill(size int) {
 }
 
 // Search returns the entries of the matches that Hits finds, and reports whether there are more.
-func Search(v View, q Query) (page []Found, more bool, err error) {
+func Search(v View, q Query) (page []found, more bool, err error) {
 	best, near, err := Hits(v, q)
 	for _, h := range best[:min(len(best), q.Limit)] {
 		if e, ok := v.Entry(h.List, h.ID); ok {
-			page = append(page, Found{h.List, e, near})
+			page = append(page, found{h.List, e, near})
 		}
 	}
 	return page, len(best) > q.Limit, err
+}
+
+// found is an entry that matches.
+type found struct {
+	List  string
+	Entry todo.Entry
+	Near  bool // it is only a fuzzy match
 }

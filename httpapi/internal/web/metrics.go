@@ -24,8 +24,8 @@ type counts struct {
 	duration prometheus.Observer
 }
 
-// NewMetrics creates and registers the HTTP metrics.
-func NewMetrics(reg *prometheus.Registry) *metrics {
+// newMetrics creates and registers the HTTP metrics.
+func newMetrics(reg *prometheus.Registry) *metrics {
 	m := &metrics{
 		inFlight: prometheus.NewGauge(prometheus.GaugeOpts{
 			Name: "todod_http_requests_in_flight", Help: "HTTP requests being answered now, open event streams too."}),

@@ -12,14 +12,14 @@ import (
 	"todod/server/calendar/recur"
 )
 
-// TooLate is how late an alarm may ring, for example after all nodes were down. Of a to-do's older alarms, only the
+// tooLate is how late an alarm may ring, for example after all nodes were down. Of a to-do's older alarms, only the
 // newest counts.
-const TooLate = 24 * time.Hour
+const tooLate = 24 * time.Hour
 
 // Due returns a to-do's pending alarms that are due by now, in order, and the next future alarm. ok is false if there
 // is no future alarm.
 func Due(e *todo.Entry, watermark todo.Watermark, now time.Time, clock due.Clock) (rings []todo.Alarm, next todo.Alarm, ok bool) {
-	tooLateBefore := now.Add(-TooLate).UnixMilli()
+	tooLateBefore := now.Add(-tooLate).UnixMilli()
 	for {
 		alarm, ok := Next(e, watermark, clock)
 		if !ok || alarm.At > now.UnixMilli() {

@@ -20,12 +20,12 @@ func Text(e *todo.Entry) string {
 	if e.More == nil {
 		return e.Date
 	}
-	return string(Append(make([]byte, 0, 32), e))
+	return string(appendDue(make([]byte, 0, 32), e))
 }
 
-// Append appends when a to-do is due, as Text returns it: 2026-11-28 for a date, 2026-11-28T09:30:00 with a time,
+// appendDue appends when a to-do is due, as Text returns it: 2026-11-28 for a date, 2026-11-28T09:30:00 with a time,
 // and 2026-11-28T09:30:00+01:00 with a time in a known zone.
-func Append(b []byte, e *todo.Entry) []byte {
+func appendDue(b []byte, e *todo.Entry) []byte {
 	b = append(b, e.Date...)
 	if e.Date == "" || e.More == nil || e.More.Time == "" {
 		return b

@@ -21,7 +21,7 @@ func entry(date, clock, tz string) *todo.Entry {
 	return e
 }
 
-// Text and Append format when a to-do is due: as a date, a local time, or a time with the offset of its zone.
+// Text and appendDue format when a to-do is due: as a date, a local time, or a time with the offset of its zone.
 func TestText(t *testing.T) {
 	for _, c := range []struct{ date, clock, tz, want string }{
 		{"", "", "", ""},
@@ -42,7 +42,7 @@ func TestText(t *testing.T) {
 		if got := Text(e); got != c.want {
 			t.Errorf("Text of %+v = %q, want %q", c, got, c.want)
 		}
-		if got := string(Append([]byte("before "), e)); got != "before "+c.want {
+		if got := string(appendDue([]byte("before "), e)); got != "before "+c.want {
 			t.Errorf("%+v: appended %q", c, got)
 		}
 	}
@@ -161,7 +161,7 @@ func BenchmarkAppend(b *testing.B) {
 			buf := make([]byte, 0, 64)
 			b.ReportAllocs()
 			for b.Loop() {
-				buf = Append(buf[:0], e)
+				buf = appendDue(buf[:0], e)
 			}
 		})
 	}

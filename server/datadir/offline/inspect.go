@@ -42,8 +42,8 @@ type Info struct {
 	knowsPeers      bool         // node.json names other nodes
 }
 
-// Server returns a member of the newest configuration.
-func (s *Info) Server(id string) (server raft.Server, ok bool) {
+// server returns a member of the newest configuration.
+func (s *Info) server(id string) (server raft.Server, ok bool) {
 	i := slices.IndexFunc(s.Servers, func(s raft.Server) bool { return string(s.ID) == id })
 	if i < 0 {
 		return raft.Server{}, false
@@ -53,7 +53,7 @@ func (s *Info) Server(id string) (server raft.Server, ok bool) {
 
 // Voter reports whether a node has a vote in the newest configuration.
 func (s *Info) Voter(id string) bool {
-	server, ok := s.Server(id)
+	server, ok := s.server(id)
 	return ok && server.Suffrage == raft.Voter
 }
 
@@ -160,7 +160,7 @@ func inspect(node stoppedNode) (info *Info, err error) {
 	}
 
 	// Without node.json, the ID is only the folder's name, which may be wrong.
-	if _, isMember := info.Server(info.ID); node.stateLost && !isMember && len(info.Servers) > 0 {
+	if _, isMember := info.server(info.ID); node.stateLost && !isMember && len(info.Servers) > 0 {
 		return nil, nodeerr.Exitf(nodeerr.ExitFolderRefused,
 			"the folder %s holds the files of another node: give it the name of that node", info.ID)
 	}

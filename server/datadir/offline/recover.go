@@ -115,7 +115,7 @@ func (r *Recovery) prepareNewCluster() error {
 	if err != nil {
 		return err
 	}
-	self, isMember := info.Server(info.ID)
+	self, isMember := info.server(info.ID)
 	switch {
 	case node.Has(datadir.FenceFile) && !info.HoldsLostWrites: // diverged data is unfit, unless it has writes that others lost
 		return datadir.Fenced(info.ID)

@@ -22,7 +22,7 @@ type Founder struct {
 func (f Founder) Obstacle(id string, expect int, minVersion uint64, ids []string, before []Founder) string {
 	sameIDIndex := slices.IndexFunc(before, func(b Founder) bool { return b.Node == f.Node && b.Folder != f.Folder && b.Err == nil })
 	switch {
-	case errors.Is(f.Err, ErrOtherSecret):
+	case errors.Is(f.Err, errOtherSecret):
 		return "it has another --secret-file"
 	case f.Err != nil:
 		return "it does not answer"

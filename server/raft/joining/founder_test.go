@@ -18,7 +18,7 @@ func TestObstacle(t *testing.T) {
 	good := Answer{State: "empty", Reads: minVersion, Expect: expect, Sees: ids}
 	for want, change := range map[string]func(*Founder){
 		"":                   func(*Founder) {},
-		"--secret-file":      func(f *Founder) { f.Err = ErrOtherSecret },
+		"--secret-file":      func(f *Founder) { f.Err = errOtherSecret },
 		"does not answer":    func(f *Founder) { *f = Founder{Addr: f.Addr, Err: errors.New("refused")} },
 		"same --id as this":  func(f *Founder) { f.Node = "n1" },
 		"the node at a":      func(f *Founder) { f.Node = "n3" },

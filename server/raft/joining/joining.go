@@ -79,8 +79,8 @@ type Answer struct {
 	Replaces bool            `json:",omitempty"` // the token replaces the member with the ID of the asking node
 }
 
-// ErrOtherSecret means that the other node does not know this node's secret.
-var ErrOtherSecret = errors.New("it does not know the secret of this node")
+// errOtherSecret means that the other node does not know this node's secret.
+var errOtherSecret = errors.New("it does not know the secret of this node")
 
 // Asker is peer.Port.Ask.
 type Asker func(
@@ -121,7 +121,7 @@ func (ask Asker) ask(
 	case question.Join != nil && answer.Joined.Group == "":
 		return responder, answer, fmt.Errorf("%s answered a request to join without naming its cluster", addr)
 	case secret.Hash != "" && !jointoken.Proves(answer.Proof, secret.Hash, jointoken.Member, binding):
-		return responder, answer, fmt.Errorf("ask %s: %w", addr, ErrOtherSecret)
+		return responder, answer, fmt.Errorf("ask %s: %w", addr, errOtherSecret)
 	}
 	return responder, answer, nil
 }
