@@ -4,12 +4,13 @@ import (
 	"slices"
 
 	"todod/fsm/internal/rule"
+	"todod/fsm/machine"
 	"todod/fsm/todo"
 )
 
 // applyAccounts decodes and applies a command on accounts. A malformed payload fails with ErrDamaged before anything
 // changes.
-func (r *Replica) applyAccounts(kind Type, in *reader, sender *actor) (Result, error) {
+func (r *Replica) applyAccounts(kind machine.Type, in *reader, sender *actor) (Result, error) {
 	var apply func() Result
 	switch kind {
 	case TypePerson:
@@ -32,7 +33,7 @@ func (r *Replica) applyAccounts(kind Type, in *reader, sender *actor) (Result, e
 	}
 
 	if in.end() != nil {
-		return Result{}, ErrDamaged
+		return Result{}, machine.ErrDamaged
 	}
 	return apply(), nil
 }

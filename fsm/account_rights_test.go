@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"testing"
 
+	"todod/fsm/machine"
 	"todod/fsm/todo"
 )
 
@@ -81,7 +82,7 @@ func TestLimitOfShares(t *testing.T) {
 		n.do(as("ann", shareOp(fmt.Sprint("l", i), "bob", todo.Write)))
 	}
 	for i, step := range []struct {
-		cmd  *Command
+		cmd  *machine.Command
 		want todo.Code
 	}{
 		{as("eve", shareOp("a", "bob", todo.Read)), SharesFull},

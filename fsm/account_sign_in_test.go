@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"todod/fsm/machine"
 	"todod/fsm/todo"
 )
 
@@ -281,7 +282,7 @@ func TestHistoryRecordsCreator(t *testing.T) {
 	copyTo := func(from string, id uint64, to string) todo.Op {
 		return todo.Op{Kind: todo.Copy, List: from, ID: id, To: to}
 	}
-	for _, c := range []*Command{
+	for _, c := range []*machine.Command{
 		as("ann", shareOp("a", "bob", todo.Write)),
 		as("ann", addOp("a", "2")),
 		as("bob", addOp("ann/a", "3"), doneOp("ann/a", 3)),

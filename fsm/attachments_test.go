@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"todod/deploy/testseed"
+	"todod/fsm/machine"
 	"todod/fsm/todo"
 )
 
@@ -21,7 +22,7 @@ func TestUploadSteps(t *testing.T) {
 	n := newFamily(t)
 	n.do(as("ann", addOp("l", "tap")))
 	data := randomBytes(20*ChunkSize + 5) // 21 chunks, about 1.3 MiB
-	attach := func(file string) *Command { return keyed(as("bob", attachOp("ann/l", 1, data, file)), "k") }
+	attach := func(file string) *machine.Command { return keyed(as("bob", attachOp("ann/l", 1, data, file)), "k") }
 
 	// The upload is missing, incomplete or expired.
 	n.want(NoBytes, attach(""))
@@ -110,7 +111,7 @@ func TestBackupHasWholeAttachmentsOnly(t *testing.T) {
 	} {
 		sum := sha256.Sum256(changed)
 		_, err := CheckBackup(bytes.NewReader(append(changed, sum[:]...)))
-		if !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), message) {
+		if !errors.Is(err, machine.ErrDamaged) || !strings.Contains(err.Error(), message) {
 			t.Errorf("got %v, want ErrDamaged with %q", err, message)
 		}
 	}

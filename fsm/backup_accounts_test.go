@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"todod/fsm/machine"
 	"todod/fsm/todo"
 )
 
@@ -184,7 +185,7 @@ func TestRestoreKeepsAuditLogBounded(t *testing.T) {
 	namesake.ID = idOf("zoe")
 	n.account("", namesake)
 	note := Note{AuditBackup, ""}.Command(Root)
-	n.do(slices.Repeat([]*Command{&note}, maxAudit)...)
+	n.do(slices.Repeat([]*machine.Command{&note}, maxAudit)...)
 	if code := n.restoreAs(Root, nodeWithAccounts(t).backup()); code != todo.OK {
 		t.Fatalf("restore: got code %d, want OK", code)
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"todod/fsm/machine"
 	"todod/fsm/todo"
 )
 
@@ -83,7 +84,7 @@ func BenchmarkBackup(b *testing.B) {
 			}
 			b.StartTimer()
 			epoch++
-			n.do(&Command{Type: TypeRestore, Version: 1, Payload: RestoreBackup{what.Hash, what.Size, epoch}.Encode()})
+			n.do(&machine.Command{Type: TypeRestore, Version: 1, Payload: RestoreBackup{what.Hash, what.Size, epoch}.Encode()})
 		}
 	})
 	n.flushAndCheck()

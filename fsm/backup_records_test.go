@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"todod/fsm/machine"
 	"todod/fsm/todo"
 )
 
@@ -62,7 +63,7 @@ func wantDamagedBackups(t *testing.T, version uint64, message string, cases map[
 	t.Helper()
 	for name, backup := range cases {
 		_, err := CheckBackup(backup.encode(t, version))
-		if !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), message) {
+		if !errors.Is(err, machine.ErrDamaged) || !strings.Contains(err.Error(), message) {
 			t.Errorf("%s: got the error %v, want %q", name, err, message)
 		}
 	}

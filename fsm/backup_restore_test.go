@@ -12,6 +12,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"todod/fsm/machine"
 	"todod/fsm/todo"
 )
 
@@ -72,7 +73,7 @@ func TestRestoreBackup(t *testing.T) {
 	}
 
 	// Sessions are closed, and their numbers not used again.
-	if res := n.do(numbered(addCommand("bob", "x"), 1, 1000, 1000))[0]; res.Code != SessionClosed {
+	if res := n.do(numbered(addCommand("bob", "x"), 1, 1000, 1000))[0]; res.Code != machine.SessionClosed {
 		t.Errorf("an old session: got %+v, want SessionClosed", res)
 	}
 	if res := n.do(sessionCommand("n1", "boot"))[0]; res.Value != 2 {
@@ -185,7 +186,7 @@ func crashInRestoreOfBackup(t *testing.T, b []byte, n *node) {
 	n.stageBackup(b)
 	want.stageBackup(b)
 	crashes.at("staged")
-	for _, cmd := range []*Command{restoreCommand(b, restoredEpoch), addCommand("bob", "after"), addCommand("list0", "after")} {
+	for _, cmd := range []*machine.Command{restoreCommand(b, restoredEpoch), addCommand("bob", "after"), addCommand("list0", "after")} {
 		want.do(cmd)
 	}
 
@@ -373,7 +374,7 @@ func TestInvalidBackupOrRestoreIsRefused(t *testing.T) {
 	// A restore must be alone in its log entry and outside any client session, with an epoch and a hash.
 	const session, number, lowestUnanswered = 1, 1, 1
 	notAHash := RestoreBackup{Hash: "x", Size: 1, Epoch: restoredEpoch}
-	for what, c := range map[string]*Command{
+	for what, c := range map[string]*machine.Command{
 		"batched":        restoreCommand(b, restoredEpoch),
 		"of epoch 0":     restoreCommand(b, 0),
 		"numbered":       numbered(restoreCommand(b, restoredEpoch), session, number, lowestUnanswered),
@@ -381,11 +382,11 @@ func TestInvalidBackupOrRestoreIsRefused(t *testing.T) {
 		"cut":            {Type: TypeRestore, Version: 1, Payload: restoreCommand(b, restoredEpoch).Payload[:9]},
 	} {
 		n := newNode(t)
-		cmds := []*Command{c}
+		cmds := []*machine.Command{c}
 		if what == "batched" {
 			cmds = append(cmds, addCommand("bob", "x"))
 		}
-		if err, ok := n.r.Apply(n.append(cmds...)).(error); !ok || !errors.Is(err, ErrDamaged) || len(n.fatal) != 1 {
+		if err, ok := n.r.Apply(n.append(cmds...)).(error); !ok || !errors.Is(err, machine.ErrDamaged) || len(n.fatal) != 1 {
 			t.Errorf("%s: got %v and the fatal errors %v, want ErrDamaged and one fatal error", what, err, n.fatal)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"testing"
 
+	"todod/fsm/machine"
 	"todod/fsm/todo"
 )
 
@@ -144,7 +145,7 @@ func TestInconsistentTrashInBackupIsRefused(t *testing.T) {
 		"a wrong count":           build(func(w *backupWriter) { w.info.Trash++ }),
 	} {
 		_, err := n.r.StageBackup(bytes.NewReader(b), stagedByClient)
-		if !errors.Is(err, ErrDamaged) && !errors.Is(err, ErrUnknown) {
+		if !errors.Is(err, machine.ErrDamaged) && !errors.Is(err, machine.ErrUnknown) {
 			t.Errorf("staging a backup with %s gave %v, want ErrDamaged or ErrUnknown", what, err)
 		}
 	}

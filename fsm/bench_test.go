@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"testing"
 	"time"
+
+	"todod/fsm/machine"
 )
 
 // BenchmarkApply measures the cost of one add, with its share of the flush each second and of the last one.
@@ -155,7 +157,7 @@ func BenchmarkOpen(b *testing.B) {
 	if err != nil {
 		b.Fatal(err)
 	}
-	if err := os.WriteFile(filepath.Join(dir, FileName), file, 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(dir, machine.FileName), file, 0o600); err != nil {
 		b.Fatal(err)
 	}
 	b.Run("check", func(b *testing.B) {

@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"todod/deploy/testseed"
+	"todod/fsm/machine"
 	"todod/fsm/todo"
 )
 
@@ -80,7 +81,7 @@ func TestChangeRetention(t *testing.T) {
 // One command deletes at most maxTrim changes. Later commands continue.
 func TestTrimIsBounded(t *testing.T) {
 	n := newNode(t)
-	cmds := make([]*Command, 2*maxTrim)
+	cmds := make([]*machine.Command, 2*maxTrim)
 	for i := range cmds {
 		cmds[i] = addCommand("bob", "x")
 	}
@@ -104,10 +105,10 @@ func TestEventsMiB(t *testing.T) {
 	other := newNode(t)
 	n.r.limits.minChanges, other.r.limits.minChanges = 10, 10
 	const oneMiB, slack = 1 << 20, 1000 // trimming stops within slack bytes below the limit
-	setLimit := func(mib uint64) *Command {
-		return &Command{Type: TypeSettings, Version: 1, Payload: Settings{EventsMiB: mib}.Encode()}
+	setLimit := func(mib uint64) *machine.Command {
+		return &machine.Command{Type: TypeSettings, Version: 1, Payload: Settings{EventsMiB: mib}.Encode()}
 	}
-	cmds := make([]*Command, 4*maxTrim)
+	cmds := make([]*machine.Command, 4*maxTrim)
 	for i := range cmds {
 		cmds[i] = addCommand("bob", strings.Repeat("x", 200))
 	}

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"todod/fsm/machine"
 )
 
 // One goroutine applies, one flushes, many read, and others send snapshots to another node, which is read too. Each
@@ -122,9 +124,9 @@ func TestFlushLoop(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer r.Close()
-	data := EncodeLogEntry(EntryHeader{Time: testTime}, []*Command{addCommand("bob", "one")})
+	data := machine.EncodeLogEntry(machine.EntryHeader{Time: testTime}, []*machine.Command{addCommand("bob", "one")})
 	r.Apply(&raft.Log{Index: 5, Term: 2, Data: data})
-	timeout := time.After(20 * flushEvery)
+	timeout := time.After(20 * machine.FlushEvery)
 	for {
 		_, next := r.store.Newest() // closed when a flush ends, too
 		index, term, err := r.Durable()

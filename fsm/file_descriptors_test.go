@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/hashicorp/raft"
+
+	"todod/fsm/machine"
 )
 
 // Running out of file descriptors fails the operation, but not the replica, because the disk is fine.
@@ -19,7 +21,7 @@ func TestDescriptorExhaustionIsNotFatal(t *testing.T) {
 		t.Fatalf("taking the staged backup gave %v, %v, want true and no error", ok, err)
 	}
 	// A snapshot can be opened while descriptors are available.
-	_, rc, err := n.r.Snapshots().Open(replicaID)
+	_, rc, err := n.r.Snapshots().Open(machine.ReplicaID)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -32,7 +34,7 @@ func TestDescriptorExhaustionIsNotFatal(t *testing.T) {
 		"restore": func() error { _, err := n.r.PrepareBackup(hash); return err },
 		"stage":   func() error { _, err := n.r.StageBackup(bytes.NewReader(backup), fromClient); return err },
 		"send": func() error {
-			_, rc, err := n.r.Snapshots().Open(replicaID)
+			_, rc, err := n.r.Snapshots().Open(machine.ReplicaID)
 			if err == nil {
 				_, err = io.Copy(io.Discard, rc)
 				rc.Close()

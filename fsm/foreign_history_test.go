@@ -8,6 +8,7 @@ import (
 
 	bolt "go.etcd.io/bbolt"
 
+	"todod/fsm/machine"
 	"todod/fsm/todo"
 )
 
@@ -21,7 +22,7 @@ func newBusyFamily(t *testing.T) (n *node, annsList, evesList uint64) {
 
 	for round := range 3 {
 		n.want(todo.OK, as("ann", titleOp("l", 1, fmt.Sprint("bins ", round))))
-		var cmds []*Command
+		var cmds []*machine.Command
 		for i := range 20 {
 			cmds = append(cmds, as("eve", titleOp("private", 1, fmt.Sprint(round, i))))
 		}

@@ -17,6 +17,7 @@ import (
 	"github.com/hashicorp/raft"
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 
+	"todod/fsm/machine"
 	"todod/fsm/todo"
 )
 
@@ -98,9 +99,9 @@ func migrated(t *testing.T, golden string, withReplica bool) *node {
 		t.Fatal(err)
 	}
 	if withReplica {
-		replica := format0File(t, golden, FileName)
+		replica := format0File(t, golden, machine.FileName)
 		for _, dir := range []string{old, fresh} { // Migrate works on a copy in the new folder
-			if err := os.WriteFile(filepath.Join(dir, FileName), replica, 0o600); err != nil {
+			if err := os.WriteFile(filepath.Join(dir, machine.FileName), replica, 0o600); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -193,7 +194,7 @@ func TestFormat0FolderEqualsItsBackup(t *testing.T) {
 		t.Fatal(err)
 	}
 	restore := RestoreBackup{Hash: about.Hash, Size: about.Size, Epoch: 3}
-	restored.do(&Command{Type: TypeRestore, Version: 1, Payload: restore.Encode()})
+	restored.do(&machine.Command{Type: TypeRestore, Version: 1, Payload: restore.Encode()})
 	wantSameRecords(t, userData(n), userData(restored))
 
 	// Both have as many rows in each table. The migrated node also keeps the old cluster's setting for the trash.
@@ -254,7 +255,7 @@ func TestFormat0Backups(t *testing.T) {
 			extended := append(bytes.Clone(b), 0)
 			for _, damaged := range [][]byte{flipped, truncated, extended} {
 				_, err := CheckBackup(bytes.NewReader(damaged))
-				if !errors.Is(err, ErrDamaged) && !errors.Is(err, ErrUnknown) {
+				if !errors.Is(err, machine.ErrDamaged) && !errors.Is(err, machine.ErrUnknown) {
 					t.Fatalf("damage at byte %d: got %v, want ErrDamaged or ErrUnknown", i, err)
 				}
 			}

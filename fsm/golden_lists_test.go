@@ -1,6 +1,9 @@
 package fsm
 
-import "todod/fsm/todo"
+import (
+	"todod/fsm/machine"
+	"todod/fsm/todo"
+)
 
 // goldenLists applies every kind of operation with every operand, for the golden log. Refusals belong in that log too.
 func goldenLists(n *node) {
@@ -66,7 +69,7 @@ func goldenListOps(n *node) {
 	tag := todo.Op{Kind: todo.Patch, List: "renamed", ID: 2,
 		Fields: todo.Fields{Set: todo.FieldTags, More: &todo.More{Tags: []string{"a"}}}}
 	bulk := &todo.Command{Batch: true, Zone: "Europe/Zurich", Choice: "all that is done", Ops: []todo.Op{tag}}
-	choice := &Command{Type: TypeTodo, Version: 1, Key: "a key of a choice", Payload: EncodeTodo(bulk)}
+	choice := &machine.Command{Type: TypeTodo, Version: 1, Key: "a key of a choice", Payload: EncodeTodo(bulk)}
 	again := *choice
 	n.do(choice, &again)
 

@@ -14,6 +14,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"todod/fsm/machine"
 	"todod/fsm/todo"
 )
 
@@ -37,7 +38,7 @@ func TestGoldenLogs(t *testing.T) {
 // The golden logs have every version of every command that this program can apply.
 func TestGoldenLogsHoldEveryCommand(t *testing.T) {
 	type typeAndVersion struct {
-		typ     Type
+		typ     machine.Type
 		version uint8
 	}
 	logged := map[typeAndVersion]bool{}
@@ -55,7 +56,7 @@ func TestGoldenLogsHoldEveryCommand(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			_, cmds, err := DecodeLogEntry(data)
+			_, cmds, err := machine.DecodeLogEntry(data)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -69,11 +70,11 @@ func TestGoldenLogsHoldEveryCommand(t *testing.T) {
 		if spec.since == 0 { // no command has this number
 			continue
 		}
-		if Type(typ) == TypeRestore { // it needs a backup as well as the log, so restored.txt covers it
+		if machine.Type(typ) == TypeRestore { // it needs a backup as well as the log, so restored.txt covers it
 			continue
 		}
 		for v := spec.since; v <= releaseVersion; v++ {
-			if !logged[typeAndVersion{Type(typ), v}] {
+			if !logged[typeAndVersion{machine.Type(typ), v}] {
 				t.Errorf("no golden log has a command of type %d, version %d: add it to goldenSteps", typ, v)
 			}
 		}
@@ -85,7 +86,7 @@ func TestGoldenLogsHoldEveryCommand(t *testing.T) {
 func TestGoldenReplicas(t *testing.T) {
 	eachRelease(t, func(t *testing.T, dir string) {
 		own := t.TempDir()
-		unzip(t, filepath.Join(dir, "replica.db.gz"), filepath.Join(own, FileName))
+		unzip(t, filepath.Join(dir, "replica.db.gz"), filepath.Join(own, machine.FileName))
 		n := openNode(t, own, nil)
 		from, _ := n.r.Applied()
 		if from < 10 || from%10 != 0 { // the golden log records the state after every tenth entry
@@ -252,7 +253,7 @@ func goldenHistory(n *node) {
 	n.do(todoCommand(todo.Op{Kind: todo.Undo, Rev: rev}), todoCommand(deleteOp("list0", 2), purgeOp("list0", 2)))
 
 	// Settings, a new member, cleanup, reminders, and a retry with an idempotency key.
-	n.do(&Command{Type: TypeSettings, Version: 1, Payload: Settings{TrashDays: 7, EventsMiB: 9}.Encode()})
+	n.do(&machine.Command{Type: TypeSettings, Version: 1, Payload: Settings{TrashDays: 7, EventsMiB: 9}.Encode()})
 	const nodes, replacesNobody = 2, ""
 	n.do(joinTokenCommand("t1", time.Hour, nodes, replacesNobody),
 		memberCommand(Member{"n7", "f7", "http7", "raft7", Known, "t1"}))
@@ -303,7 +304,7 @@ func TestGoldenHistory(t *testing.T) {
 
 	logged := map[todo.Kind]bool{}
 	for _, log := range n.log {
-		_, cmds, err := DecodeLogEntry(log.Data)
+		_, cmds, err := machine.DecodeLogEntry(log.Data)
 		if err != nil {
 			continue // a configuration
 		}
@@ -360,7 +361,7 @@ func goldenAccounts(n *node) {
 
 // goldenReplayedReminder retries an add after the default reminder that it got has changed.
 func goldenReplayedReminder(n *node) {
-	add := func() *Command { return keyed(as("roz", parcelOp("parcels", "rex")), "the key of a parcel") }
+	add := func() *machine.Command { return keyed(as("roz", parcelOp("parcels", "rex")), "the key of a parcel") }
 	n.want(todo.OK, add())
 	n.account(hashOf("rex"), Preference{DefaultRemind, "-PT1H"})
 	if got := strings.Join(n.do(add())[0].Items[0].Entry.More.Get().Remind, " "); got != "-PT5M" {

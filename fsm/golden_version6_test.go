@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"todod/fsm/machine"
 	"todod/fsm/todo"
 )
 
@@ -28,7 +29,7 @@ func goldenUpgrade(n *node) {
 // The new layout indexes one change in every anchorEvery, and the edits are enough to evict such a change too.
 func goldenFullHistory(n *node) {
 	const changes = todo.MaxTraces + anchorEvery + 2 // MaxTraces is the room in a history
-	var cmds []*Command
+	var cmds []*machine.Command
 	for i := range changes {
 		c := todoCommand(titleOp("early", 1, fmt.Sprint(i)))
 		c.Principal = Root
@@ -111,10 +112,10 @@ func goldenMissingTodos(n *node) {
 func goldenAuditedMembers(n *node) {
 	const nodes, replacesNobody = 1, ""
 	// member records a state of the node n20. folder is the ID of its data folder, and token is its join token.
-	member := func(folder, http, token string, status Status) *Command {
+	member := func(folder, http, token string, status Status) *machine.Command {
 		return memberCommand(Member{ID: "n20", Folder: folder, HTTP: http, Token: token, Status: status})
 	}
-	for _, c := range []*Command{
+	for _, c := range []*machine.Command{
 		joinTokenCommand("t20", time.Hour, nodes, replacesNobody),
 		joinTokenCommand("t20", time.Hour, nodes, replacesNobody), // a repeat
 		member("f20", "a:1", "unknown", Known),                    // refused for its token

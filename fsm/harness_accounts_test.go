@@ -3,6 +3,7 @@ package fsm
 import (
 	"strings"
 
+	"todod/fsm/machine"
 	"todod/fsm/todo"
 )
 
@@ -32,14 +33,14 @@ func createToken(name string, c Credential) SignIn {
 }
 
 // as returns a command that a person sends with the session from addPeople. name may also be a token's secret.
-func as(name string, ops ...todo.Op) *Command {
+func as(name string, ops ...todo.Op) *machine.Command {
 	c := todoCommand(ops...)
 	c.Principal = hashOf(name)
 	return c
 }
 
 // fromZone returns a person's command, sent from a time zone.
-func fromZone(zone, name string, ops ...todo.Op) *Command {
+func fromZone(zone, name string, ops ...todo.Op) *machine.Command {
 	c := TodoCommand(&todo.Command{Ops: ops, Zone: zone})
 	c.Principal = hashOf(name)
 	return &c
@@ -98,7 +99,7 @@ func (n *node) signInAgain(name string) todo.Code {
 }
 
 // tickCommand returns the command with which a person completes a repeating entry.
-func (n *node) tickCommand(name, list string, id uint64, next string) *Command {
+func (n *node) tickCommand(name, list string, id uint64, next string) *machine.Command {
 	op := doneOp(list, id)
 	op.At, op.Next = n.entryFor(name, list, id).Rev, &todo.Next{Date: next, Repeat: "FREQ=DAILY"}
 	return as(name, op)

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"testing"
 
+	"todod/fsm/machine"
 	"todod/fsm/todo"
 )
 
@@ -45,12 +46,12 @@ func (n *node) stageBackup(b []byte) {
 const restoredEpoch = 9
 
 // restoreCommand returns the command that restores a backup with a new epoch.
-func restoreCommand(b []byte, epoch uint64) *Command {
+func restoreCommand(b []byte, epoch uint64) *machine.Command {
 	about, err := CheckBackup(bytes.NewReader(b))
 	if err != nil {
 		panic(err)
 	}
-	return &Command{Type: TypeRestore, Version: 1, Payload: RestoreBackup{about.Hash, about.Size, epoch}.Encode()}
+	return &machine.Command{Type: TypeRestore, Version: 1, Payload: RestoreBackup{about.Hash, about.Size, epoch}.Encode()}
 }
 
 // restoreAs stages a backup, restores it on behalf of a principal, and returns the code.
@@ -102,5 +103,5 @@ func backupRecords(t *testing.T, b []byte, ignoreIDsOf ...string) (all []byte) {
 
 // isBackupError reports whether err is one of the errors that refuse a bad backup file.
 func isBackupError(err error) bool {
-	return errors.Is(err, ErrDamaged) || errors.Is(err, ErrUnknown) || errors.Is(err, ErrNotBackup)
+	return errors.Is(err, machine.ErrDamaged) || errors.Is(err, machine.ErrUnknown) || errors.Is(err, ErrNotBackup)
 }

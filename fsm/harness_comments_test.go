@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"todod/fsm/machine"
 	"todod/fsm/todo"
 )
 
@@ -36,7 +37,7 @@ func attachOp(list string, id uint64, data []byte, file string) todo.Op {
 }
 
 // chunkCommand returns the command that uploads a part of a file.
-func chunkCommand(file string, offset int, data []byte) *Command {
+func chunkCommand(file string, offset int, data []byte) *machine.Command {
 	return new(Chunk{file, int64(offset), data}.Command(""))
 }
 

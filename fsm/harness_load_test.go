@@ -9,6 +9,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"todod/fsm/machine"
 	"todod/fsm/todo"
 )
 
@@ -55,9 +56,9 @@ func newLoad(tb testing.TB, lists int, keyed bool) *load {
 }
 
 // apply applies commands in one log entry, and returns their results.
-func (l *load) apply(cmds ...*Command) []Result {
+func (l *load) apply(cmds ...*machine.Command) []Result {
 	l.index++
-	data := EncodeLogEntry(EntryHeader{Time: testTime + int64(l.index)}, cmds)
+	data := machine.EncodeLogEntry(machine.EntryHeader{Time: testTime + int64(l.index)}, cmds)
 	return l.r.Apply(&raft.Log{Index: l.index, Term: 1, Type: raft.LogCommand, Data: data}).([]Result)
 }
 
@@ -65,12 +66,12 @@ func (l *load) apply(cmds ...*Command) []Result {
 var benchTitle = strings.Repeat("Dentist at ten. ", 7)[:100]
 
 // add returns a numbered command that adds a 100-byte title to a random list.
-func (l *load) add() *Command {
+func (l *load) add() *machine.Command {
 	l.number++
 	list := fmt.Sprintf("list-%d", l.rng.IntN(l.lists))
 	date := fmt.Sprintf("2018-12-%02d", 1+l.rng.IntN(28))
 	op := todo.Op{Kind: todo.Add, List: list, Fields: todo.Fields{Title: benchTitle, Date: date}}
-	c := &Command{Type: TypeTodo, Version: MaxVersion, Principal: l.by, Session: l.session, Number: l.number,
+	c := &machine.Command{Type: TypeTodo, Version: MaxVersion, Principal: l.by, Session: l.session, Number: l.number,
 		Low: uint64(max(1, int64(l.number)-inFlight)), Payload: EncodeTodo(&todo.Command{Ops: []todo.Op{op}})}
 	if l.keyed {
 		c.Key = fmt.Sprintf("key-%020d", l.number)
@@ -81,13 +82,13 @@ func (l *load) add() *Command {
 // entries encodes n adds as log entries of size commands each.
 func (l *load) entries(n, size int) (logs []*raft.Log) {
 	for n > 0 {
-		cmds := make([]*Command, 0, size)
+		cmds := make([]*machine.Command, 0, size)
 		for range min(n, size) {
 			cmds = append(cmds, l.add())
 		}
 		n -= len(cmds)
 		l.index++
-		data := EncodeLogEntry(EntryHeader{Time: testTime + int64(l.index)}, cmds)
+		data := machine.EncodeLogEntry(machine.EntryHeader{Time: testTime + int64(l.index)}, cmds)
 		logs = append(logs, &raft.Log{Index: l.index, Term: 1, Type: raft.LogCommand, Data: data})
 	}
 	return logs

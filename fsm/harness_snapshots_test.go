@@ -5,6 +5,8 @@ import (
 	"io"
 
 	"github.com/hashicorp/raft"
+
+	"todod/fsm/machine"
 )
 
 // installSnapshot installs a snapshot of one node on another, as Raft does.
@@ -23,7 +25,7 @@ func installSnapshot(from, to *node) error {
 // receiveSnapshot streams a snapshot of one node into a new sink of another, as Raft does. It closes the sink, which
 // checks the file, and does not install the snapshot.
 func receiveSnapshot(from, to *node) (raft.SnapshotSink, error) {
-	meta, rc, err := from.r.Snapshots().Open(replicaID)
+	meta, rc, err := from.r.Snapshots().Open(machine.ReplicaID)
 	if err != nil {
 		return nil, err
 	}

@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"todod/deploy/testseed"
+	"todod/fsm/machine"
 	"todod/fsm/todo"
 )
 
@@ -43,7 +44,7 @@ func (k *keyTable) rows() (keys []string) {
 
 // send applies the command c with an idempotency key, checks the outcome against the model, and updates the model.
 // request identifies the contents of c. k.kept holds the keys that the replica must have, with their first results.
-func (k *keyTable) send(t *rapid.T, key, request string, c *Command) {
+func (k *keyTable) send(t *rapid.T, key, request string, c *machine.Command) {
 	limits := k.n.r.limits
 	before := k.n.r.meta
 	res := k.n.doAt(k.now, keyed(c, key))

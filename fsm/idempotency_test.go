@@ -8,6 +8,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"todod/fsm/machine"
 	"todod/fsm/todo"
 )
 
@@ -23,7 +24,7 @@ func TestKeyReplay(t *testing.T) {
 	n := newNode(t)
 	long := addOp("bob", strings.Repeat("x", 900))
 	wrongETag := todo.Condition{Match: []todo.ETag{{Epoch: 9, Rev: 9}}}
-	requests := map[string]*Command{
+	requests := map[string]*machine.Command{
 		"add":                 addCommand("bob", "one"),
 		"refused":             todoCommand(deleteOp("bob", 99)),
 		"precondition":        todoCommand(todo.Op{Kind: todo.Delete, List: "bob", ID: 1, If: wrongETag}),
@@ -186,14 +187,14 @@ func TestKeysOfComputedCommands(t *testing.T) {
 	n := newNode(t)
 	n.do(todoCommand(todo.Op{Kind: todo.Add, List: "bob",
 		Fields: todo.Fields{Title: "Bins", Date: "2026-11-28", More: &todo.More{Repeat: "FREQ=WEEKLY"}}}))
-	complete := func(readRev uint64, next *todo.Next) *Command {
+	complete := func(readRev uint64, next *todo.Next) *machine.Command {
 		op := doneOp("bob", 1)
 		op.At, op.Next = readRev, next
 		return keyed(todoCommand(op), "done")
 	}
 
 	// The to-do is at rev 1. Any other rev is refused as Outdated, and the key does not keep that refusal.
-	for _, c := range []*Command{complete(0, nil), complete(9, &todo.Next{Date: "2026-12-04", Repeat: "FREQ=WEEKLY"})} {
+	for _, c := range []*machine.Command{complete(0, nil), complete(9, &todo.Next{Date: "2026-12-04", Repeat: "FREQ=WEEKLY"})} {
 		res := n.do(c)[0]
 		if res.Code != todo.Outdated || res.Replayed {
 			t.Fatalf("got code %d, replayed %v, want Outdated and no replay", res.Code, res.Replayed)
@@ -206,7 +207,7 @@ func TestKeysOfComputedCommands(t *testing.T) {
 
 	// Each retry now gets that result, whatever was computed for it.
 	first.Replayed = true
-	for _, c := range []*Command{
+	for _, c := range []*machine.Command{
 		complete(0, nil),
 		complete(2, &todo.Next{Date: "2026-12-12", Repeat: "FREQ=WEEKLY"}),
 		complete(1, &todo.Next{}),

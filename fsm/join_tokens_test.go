@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"todod/fsm/machine"
 	"todod/fsm/todo"
 )
 
@@ -12,14 +13,14 @@ import (
 // by the ID of its data folder. Only a token that names a removed member lets a new folder take that member's ID.
 func TestJoinTokens(t *testing.T) {
 	n := newNode(t)
-	join := func(id, folder, token string) *Command {
+	join := func(id, folder, token string) *machine.Command {
 		return memberCommand(Member{ID: id, Folder: folder, Status: Known, Token: token})
 	}
-	remove := func(id, folder string) *Command {
+	remove := func(id, folder string) *machine.Command {
 		return memberCommand(Member{ID: id, Folder: folder, Status: Removed})
 	}
 	for i, s := range []struct {
-		cmd  *Command
+		cmd  *machine.Command
 		want todo.Code
 	}{
 		{join("n1", "f1", ""), todo.OK},

@@ -6,6 +6,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"todod/fsm/machine"
 	"todod/fsm/todo"
 )
 
@@ -17,7 +18,7 @@ const agedPuts = 600_000
 func (l *load) puts(n, keys int) (logs []*raft.Log) {
 	const commandsPerEntry = 200
 	for ; n > 0; n -= commandsPerEntry {
-		cmds := make([]*Command, min(n, commandsPerEntry))
+		cmds := make([]*machine.Command, min(n, commandsPerEntry))
 		for i := range cmds {
 			key := l.rng.IntN(keys)
 			c := l.add() // for its number in the session; the payload is replaced
@@ -26,7 +27,7 @@ func (l *load) puts(n, keys int) (logs []*raft.Log) {
 			cmds[i] = c
 		}
 		l.index++
-		data := EncodeLogEntry(EntryHeader{Time: testTime + int64(l.index)}, cmds)
+		data := machine.EncodeLogEntry(machine.EntryHeader{Time: testTime + int64(l.index)}, cmds)
 		logs = append(logs, &raft.Log{Index: l.index, Term: 1, Type: raft.LogCommand, Data: data})
 	}
 	return logs

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"testing"
 
+	"todod/fsm/machine"
 	"todod/fsm/todo"
 )
 
@@ -46,8 +47,8 @@ func TestRedoneMoveIsAMove(t *testing.T) {
 // either side, the redo is refused and moves neither of them.
 func TestMoveIsRedoneWholeOrNotAtAll(t *testing.T) {
 	for name, c := range map[string]struct {
-		between *Command // applied between the undo and the redo
-		l, m    string   // the wanted titles in each list, "-" if the list is gone
+		between *machine.Command // applied between the undo and the redo
+		l, m    string           // the wanted titles in each list, "-" if the list is gone
 	}{
 		"deleted list":  {as("ann", deleteListOp("m")), "top sub", "-"},
 		"purged list":   {as("ann", todo.Op{Kind: todo.PurgeList, List: "m"}), "top sub", "-"},

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"todod/fsm/machine"
 	"todod/fsm/todo"
 )
 
@@ -138,7 +139,7 @@ func TestTrashDays(t *testing.T) {
 	n := newNode(t)
 	earlyBackup := n.backup()
 	n.do(todoCommand(addOp("bob", "a"), addOp("bob", "b")), todoCommand(deleteOp("bob", 1)))
-	n.do(&Command{Type: TypeSettings, Version: 1, Payload: Settings{TrashDays: 7}.Encode()})
+	n.do(&machine.Command{Type: TypeSettings, Version: 1, Payload: Settings{TrashDays: 7}.Encode()})
 	n.flushAndCheck()
 	n.crash()
 
@@ -157,7 +158,7 @@ func TestTrashDays(t *testing.T) {
 	// Neither a backup from before the setting nor a command with zero values resets it.
 	n.stageBackup(earlyBackup)
 	n.do(restoreCommand(earlyBackup, restoredEpoch))
-	n.do(&Command{Type: TypeSettings, Version: 1, Payload: Settings{}.Encode()})
+	n.do(&machine.Command{Type: TypeSettings, Version: 1, Payload: Settings{}.Encode()})
 	v := n.view()
 	defer v.Close()
 	if v.Settings().TrashDays != 7 {

@@ -3,6 +3,7 @@ package fsm
 import (
 	"testing"
 
+	"todod/fsm/machine"
 	"todod/fsm/todo"
 )
 
@@ -12,8 +13,8 @@ func goldenRoles(n *node) {
 }
 
 // joinAs returns the command that records a member with a status.
-func joinAs(id string, status Status) *Command {
-	return &Command{Type: TypeMember, Version: 2, Payload: Member{ID: id, Folder: "of " + id, Status: status}.Encode()}
+func joinAs(id string, status Status) *machine.Command {
+	return &machine.Command{Type: TypeMember, Version: 2, Payload: Member{ID: id, Folder: "of " + id, Status: status}.Encode()}
 }
 
 // A member is recorded again whenever its addresses change, and a request to join may arrive late.
@@ -21,7 +22,7 @@ func joinAs(id string, status Status) *Command {
 func TestOnlyPromoteChangesARole(t *testing.T) {
 	n := newCurrentNode(t)
 	for i, step := range []struct {
-		cmd    *Command
+		cmd    *machine.Command
 		code   todo.Code
 		status Status // of n2 afterwards
 	}{

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+
+	"todod/fsm/machine"
 )
 
 // From version 6 the audit log has each join token, join and removal once. Refusals, repeats and new addresses leave no record.
@@ -15,15 +17,15 @@ func TestAuditOfMembers(t *testing.T) {
 		n := newNode(t)
 		n.do(versionCommand(version))
 		n.addPeople("ann")
-		byAnn := func(c *Command) *Command { c.Principal = hashOf("ann"); return c }
-		token := func(id, replace string) *Command {
+		byAnn := func(c *machine.Command) *machine.Command { c.Principal = hashOf("ann"); return c }
+		token := func(id, replace string) *machine.Command {
 			joinToken := JoinToken{ID: id, End: 1e6, Nodes: 1, Replace: replace}
-			return byAnn(&Command{Type: TypeToken, Version: 1, Payload: joinToken.Encode()})
+			return byAnn(&machine.Command{Type: TypeToken, Version: 1, Payload: joinToken.Encode()})
 		}
-		member := func(folder, http, token string, status Status) *Command {
+		member := func(folder, http, token string, status Status) *machine.Command {
 			return memberCommand(Member{ID: "n2", Folder: folder, HTTP: http, Token: token, Status: status})
 		}
-		for _, c := range []*Command{
+		for _, c := range []*machine.Command{
 			token("t1", ""),
 			token("t1", ""),                       // a repeat
 			member("f1", "a:1", "unknown", Known), // refused

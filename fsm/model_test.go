@@ -11,6 +11,7 @@ import (
 
 	"todod/deploy/need"
 	"todod/deploy/testseed"
+	"todod/fsm/machine"
 	"todod/fsm/todo"
 )
 
@@ -194,12 +195,12 @@ func TestModel_Slow(t *testing.T) {
 			direct.r.Abandon()
 			batched.r.Abandon()
 		}()
-		term := &Command{Type: TypeTerm, Version: 1, Payload: Term{Node: "n1", Epoch: modelEpoch}.Encode()} // for ETags
+		term := &machine.Command{Type: TypeTerm, Version: 1, Payload: Term{Node: "n1", Epoch: modelEpoch}.Encode()} // for ETags
 		direct.do(term)
 		batched.do(term)
 		m := &model{map[string][]todo.Entry{}, map[string]uint64{}, map[string]uint64{}, 0}
-		var waiting []*Command // applied by direct, and not yet by batched
-		var saved *model       // the model at the time of the backup in file
+		var waiting []*machine.Command // applied by direct, and not yet by batched
+		var saved *model               // the model at the time of the backup in file
 		var file bytes.Buffer
 		sendBatch := func() {
 			if len(waiting) > 0 {
@@ -211,7 +212,7 @@ func TestModel_Slow(t *testing.T) {
 			"commands": func(t *rapid.T) {
 				for range rapid.IntRange(1, 30).Draw(t, "commands") {
 					cmd := todo.Command{Ops: genOps.Draw(t, "ops")}
-					c := &Command{Type: TypeTodo, Version: 1, Payload: EncodeTodo(&cmd)}
+					c := &machine.Command{Type: TypeTodo, Version: 1, Payload: EncodeTodo(&cmd)}
 					waiting = append(waiting, c)
 					res := direct.do(c)[0]
 					next, code, at := m.do(&cmd, testTime)
@@ -379,7 +380,7 @@ func TestBatchingIndependence(t *testing.T) {
 	l := newLoad(t, lists, withIdempotencyKeys)
 
 	// Make 600 adds that are numbered in a client session. Every seventh repeats the one before it.
-	var cmds []*Command
+	var cmds []*machine.Command
 	for i := range 600 {
 		c := l.add()
 		c.Session = 1 // the session that each node opens below

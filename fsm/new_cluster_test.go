@@ -8,6 +8,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"todod/fsm/machine"
 	"todod/fsm/todo"
 )
 
@@ -75,7 +76,7 @@ func TestForceNewCluster(t *testing.T) {
 
 	// The two old sessions and the member n2 are forgotten. Idempotency keys and the rev carry over.
 	n.log = []*raft.Log{{Index: index + 1}}
-	if res := n.do(late)[0]; res.Code != SessionClosed {
+	if res := n.do(late)[0]; res.Code != machine.SessionClosed {
 		t.Errorf("late command of the old cluster: got code %v, want SessionClosed", res.Code)
 	}
 	if res := n.do(again)[0]; !res.Replayed || res.Rev != first.Rev {

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"todod/fsm/machine"
 )
 
 // member is a replica under the real Raft, with its log in memory, which a restart keeps.
@@ -53,9 +55,9 @@ func (m *member) stop(t *testing.T) {
 	}
 }
 
-func (m *member) propose(t *testing.T, c *Command) Result {
+func (m *member) propose(t *testing.T, c *machine.Command) Result {
 	t.Helper()
-	f := m.raft.Apply(EncodeLogEntry(EntryHeader{Time: testTime}, []*Command{c}), 5*time.Second)
+	f := m.raft.Apply(machine.EncodeLogEntry(machine.EntryHeader{Time: testTime}, []*machine.Command{c}), 5*time.Second)
 	if err := f.Error(); err != nil {
 		t.Fatal(err)
 	}

@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"todod/fsm/internal/rule"
+	"todod/fsm/machine"
 	"todod/fsm/todo"
 )
 
@@ -33,7 +34,7 @@ func (d Delivery) Encode() []byte {
 }
 
 // Command returns the command with this payload.
-func (d Delivery) Command(principal string) Command {
+func (d Delivery) Command(principal string) machine.Command {
 	return accountCommand(TypeDelivery, principal, d.Encode())
 }
 

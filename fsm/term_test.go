@@ -5,6 +5,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"todod/fsm/machine"
 	"todod/fsm/todo"
 )
 
@@ -13,7 +14,7 @@ import (
 func TestCommandsOfAnotherTermAreRefused(t *testing.T) {
 	n := newNode(t)
 	entry := func(index, logged, batched uint64) []Result {
-		data := EncodeLogEntry(EntryHeader{Term: batched, Time: testTime}, []*Command{addCommand("bob", "x")})
+		data := machine.EncodeLogEntry(machine.EntryHeader{Term: batched, Time: testTime}, []*machine.Command{addCommand("bob", "x")})
 		return n.r.Apply(&raft.Log{Index: index, Term: logged, Data: data}).([]Result)
 	}
 	for i, c := range []struct {
@@ -21,8 +22,8 @@ func TestCommandsOfAnotherTermAreRefused(t *testing.T) {
 		want            todo.Code
 	}{
 		{logged: 3, batched: 3, want: todo.OK},
-		{logged: 4, batched: 3, want: StaleTerm},
-		{logged: 4, batched: 5, want: StaleTerm},
+		{logged: 4, batched: 3, want: machine.StaleTerm},
+		{logged: 4, batched: 5, want: machine.StaleTerm},
 		{logged: 4, batched: 0, want: todo.OK}, // not bound to a term
 	} {
 		index := uint64(i + 1)

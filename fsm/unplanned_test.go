@@ -3,11 +3,12 @@ package fsm
 import (
 	"testing"
 
+	"todod/fsm/machine"
 	"todod/fsm/todo"
 )
 
 // unplanned returns a command whose receiving node has guessed that it needs no plan.
-func unplanned(ops ...todo.Op) *Command {
+func unplanned(ops ...todo.Op) *machine.Command {
 	return new(TodoCommand(&todo.Command{Ops: ops, Unplanned: true}))
 }
 

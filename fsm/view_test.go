@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"todod/fsm/machine"
 	"todod/fsm/todo"
 )
 
@@ -102,7 +103,7 @@ func TestNestedScans(t *testing.T) {
 // deleted.
 func TestEntriesOfADayWithGaps(t *testing.T) {
 	n := newNode(t)
-	on := func(title, date string) *Command {
+	on := func(title, date string) *machine.Command {
 		return todoCommand(todo.Op{Kind: todo.Add, List: "bob", Fields: todo.Fields{Title: title, Date: date}})
 	}
 	const day, other = "2018-12-19", "2018-12-20"

@@ -7,6 +7,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"todod/fsm/machine"
 	"todod/fsm/todo"
 )
 
@@ -17,7 +18,7 @@ func applyWorkload(n *node, from, to int) {
 	for i := from; i < to; i++ {
 		switch {
 		case i == 0: // open the client session, and begin a term
-			n.do(sessionCommand("n1", "boot"), &Command{Type: TypeTerm, Version: 1, Payload: Term{"n1", 7}.Encode()})
+			n.do(sessionCommand("n1", "boot"), &machine.Command{Type: TypeTerm, Version: 1, Payload: Term{"n1", 7}.Encode()})
 		case i%10 == 7: // an entry of Raft itself, which is no command
 			conf := raft.Configuration{Servers: []raft.Server{{ID: "n1", Address: raft.ServerAddress(fmt.Sprint("host:", i))}}}
 			last := n.log[len(n.log)-1].Index
@@ -63,42 +64,52 @@ func applyTrashWorkload(n *node, from, to int) {
 }
 
 // trashSteps are the steps of applyTrashWorkload, in order. Some depend on the previous step.
-var trashSteps = []func(n *node, i int) []*Command{
-	func(_ *node, i int) []*Command { // a tree, and an entry with a UID
+var trashSteps = []func(n *node, i int) []*machine.Command{
+	func(_ *node, i int) []*machine.Command { // a tree, and an entry with a UID
 		below := todo.Op{Kind: todo.Add, List: "a",
 			Fields: todo.Fields{Title: "below", More: &todo.More{Notes: "n"}}, ParentOf: 1}
 		known := todo.Op{Kind: todo.Add, List: "a",
 			Fields: todo.Fields{Title: "known", More: &todo.More{UID: fmt.Sprint("uid", i), Tags: []string{"home"}}}}
-		return []*Command{todoCommand(addOp("a", "to stay"), below, known, addOp("a", "to go")),
+		return []*machine.Command{todoCommand(addOp("a", "to stay"), below, known, addOp("a", "to go")),
 			todoCommand(addOp("a", fmt.Sprint("above ", i)), below), todoCommand(addOp("b", "to stay"))}
 	},
-	func(n *node, i int) []*Command {
-		return []*Command{todoCommand(titleOp("a", newestID(n, "a"), fmt.Sprint("title ", i)))}
+	func(n *node, i int) []*machine.Command {
+		return []*machine.Command{todoCommand(titleOp("a", newestID(n, "a"), fmt.Sprint("title ", i)))}
 	},
-	func(n *node, _ int) []*Command { return []*Command{todoCommand(deleteOp("a", newestParentID(n, "a")))} },
-	func(n *node, _ int) []*Command { return []*Command{todoCommand(untrashOp("a", lastTrashedID(n, "a")))} },
-	func(n *node, _ int) []*Command { return []*Command{undoLast(n)} }, // the restore: both are in the trash again
-	func(n *node, _ int) []*Command {
+	func(n *node, _ int) []*machine.Command {
+		return []*machine.Command{todoCommand(deleteOp("a", newestParentID(n, "a")))}
+	},
+	func(n *node, _ int) []*machine.Command {
+		return []*machine.Command{todoCommand(untrashOp("a", lastTrashedID(n, "a")))}
+	},
+	func(n *node, _ int) []*machine.Command { return []*machine.Command{undoLast(n)} }, // the restore: both are in the trash again
+	func(n *node, _ int) []*machine.Command {
 		first := slices.Min(matchingIDs(n, "a", func(*todo.Entry) bool { return true }))
-		return []*Command{todoCommand(todo.Op{Kind: todo.Arrange, List: "a", ID: first, Where: todo.Where{Rel: todo.Last}})}
+		return []*machine.Command{todoCommand(todo.Op{Kind: todo.Arrange, List: "a", ID: first, Where: todo.Where{Rel: todo.Last}})}
 	},
-	func(n *node, _ int) []*Command {
-		return []*Command{todoCommand(todo.Op{Kind: todo.Copy, List: "a", ID: newestID(n, "a"), To: "b"})}
+	func(n *node, _ int) []*machine.Command {
+		return []*machine.Command{todoCommand(todo.Op{Kind: todo.Copy, List: "a", ID: newestID(n, "a"), To: "b"})}
 	},
-	func(n *node, _ int) []*Command {
-		return []*Command{todoCommand(todo.Op{Kind: todo.Move, List: "b", ID: newestID(n, "b"), To: "c"})}
+	func(n *node, _ int) []*machine.Command {
+		return []*machine.Command{todoCommand(todo.Op{Kind: todo.Move, List: "b", ID: newestID(n, "b"), To: "c"})}
 	},
-	func(n *node, _ int) []*Command { return []*Command{undoLast(n)} }, // the move
-	func(_ *node, i int) []*Command {
-		return []*Command{{Type: TypeSettings, Version: 1, Payload: Settings{TrashDays: uint64(25 + i%5)}.Encode()}}
+	func(n *node, _ int) []*machine.Command { return []*machine.Command{undoLast(n)} }, // the move
+	func(_ *node, i int) []*machine.Command {
+		return []*machine.Command{{Type: TypeSettings, Version: 1, Payload: Settings{TrashDays: uint64(25 + i%5)}.Encode()}}
 	},
-	func(n *node, _ int) []*Command { return []*Command{todoCommand(deleteOp("a", newestID(n, "a")))} },
-	func(n *node, _ int) []*Command { return []*Command{todoCommand(purgeOp("a", lastTrashedID(n, "a")))} },
-	func(*node, int) []*Command { return []*Command{purgeCommand(2), purgeCommand(1000), sweepCommand(2)} },
-	func(_ *node, i int) []*Command {
+	func(n *node, _ int) []*machine.Command {
+		return []*machine.Command{todoCommand(deleteOp("a", newestID(n, "a")))}
+	},
+	func(n *node, _ int) []*machine.Command {
+		return []*machine.Command{todoCommand(purgeOp("a", lastTrashedID(n, "a")))}
+	},
+	func(*node, int) []*machine.Command {
+		return []*machine.Command{purgeCommand(2), purgeCommand(1000), sweepCommand(2)}
+	},
+	func(_ *node, i int) []*machine.Command {
 		named := todo.Op{Kind: todo.PatchList, List: "a",
 			ListFields: &todo.ListFields{Set: todo.ListTitle, ListMore: todo.ListMore{Title: fmt.Sprint("A ", i)}}}
-		return []*Command{todoCommand(named), todoCommand(addOp("gone", "x"), deleteListOp("gone"))}
+		return []*machine.Command{todoCommand(named), todoCommand(addOp("gone", "x"), deleteListOp("gone"))}
 	},
 }
 
@@ -155,7 +166,7 @@ func lastTrashedID(n *node, list string) (id uint64) {
 	return id
 }
 
-func undoLast(n *node) *Command {
+func undoLast(n *node) *machine.Command {
 	v := n.view()
 	defer v.Close()
 	return todoCommand(todo.Op{Kind: todo.Undo, Rev: v.Rev()})

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"todod/fsm"
+	"todod/fsm/machine"
 	"todod/fsm/todo"
 	"todod/server/events"
 )
@@ -333,8 +334,8 @@ func TestAdminSetsBackAClusterThatWasAheadBeforeItsUpgrade(t *testing.T) {
 		add := fsm.TodoCommand(&todo.Command{Ops: []todo.Op{op}})
 		add.Principal = fsm.HashSecret("phone")
 		add.Version = uint8(reads)
-		header := fsm.EntryHeader{Time: time.Now().Add(20 * 24 * time.Hour).UnixMilli()}
-		if err := h.groupOf("n1").raft().Apply(fsm.EncodeLogEntry(header, []*fsm.Command{&add}), time.Second).Error(); err != nil {
+		header := machine.EntryHeader{Time: time.Now().Add(20 * 24 * time.Hour).UnixMilli()}
+		if err := h.groupOf("n1").raft().Apply(machine.EncodeLogEntry(header, []*machine.Command{&add}), time.Second).Error(); err != nil {
 			t.Fatal(err)
 		}
 

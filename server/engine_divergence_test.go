@@ -20,6 +20,7 @@ import (
 	"todod/deploy/need"
 	"todod/deploy/testseed"
 	"todod/fsm"
+	"todod/fsm/machine"
 	"todod/server/datadir"
 	"todod/server/nodeerr"
 )
@@ -28,8 +29,8 @@ import (
 type faultyFSM struct {
 	raft.BatchingFSM
 	mu           sync.Mutex
-	fault        func(*fsm.EntryHeader, *fsm.Command) bool // reports whether it changed something; nil for no fault
-	changedIndex uint64                                    // of the entry that was applied wrongly
+	fault        func(*machine.EntryHeader, *machine.Command) bool // reports whether it changed something; nil for no fault
+	changedIndex uint64                                            // of the entry that was applied wrongly
 }
 
 func (p *faultyFSM) ApplyBatch(logs []*raft.Log) []any {
@@ -49,12 +50,12 @@ func (p *faultyFSM) corrupt(log *raft.Log) *raft.Log {
 	if p.fault == nil || log.Type != raft.LogCommand {
 		return log
 	}
-	header, cmds, err := fsm.DecodeLogEntry(log.Data)
+	header, cmds, err := machine.DecodeLogEntry(log.Data)
 	if err != nil { // the real state machine deals with it
 		return log
 	}
 
-	var all []*fsm.Command
+	var all []*machine.Command
 	for i := range cmds {
 		if p.fault != nil && cmds[i].Type == fsm.TypeTodo && p.fault(&header, &cmds[i]) {
 			p.fault = nil // the fault strikes only once
@@ -64,11 +65,11 @@ func (p *faultyFSM) corrupt(log *raft.Log) *raft.Log {
 	}
 
 	corrupted := *log
-	corrupted.Data = fsm.EncodeLogEntry(header, all)
+	corrupted.Data = machine.EncodeLogEntry(header, all)
 	return &corrupted
 }
 
-func (p *faultyFSM) inject(wrong func(*fsm.EntryHeader, *fsm.Command) bool) {
+func (p *faultyFSM) inject(wrong func(*machine.EntryHeader, *machine.Command) bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.fault = wrong
@@ -82,22 +83,22 @@ func (p *faultyFSM) faultIndex() uint64 {
 }
 
 // applyFaults are the faults that can be injected into a state machine. Each reports whether it changed something.
-var applyFaults = []func(*fsm.EntryHeader, *fsm.Command) bool{applyOtherTitle, applyOtherTime, applyEmptySweep}
+var applyFaults = []func(*machine.EntryHeader, *machine.Command) bool{applyOtherTitle, applyOtherTime, applyEmptySweep}
 
-func applyOtherTitle(_ *fsm.EntryHeader, c *fsm.Command) bool {
+func applyOtherTitle(_ *machine.EntryHeader, c *machine.Command) bool {
 	spoiled := bytes.Replace(c.Payload, []byte("t"), []byte("T"), 1)
 	changed := !bytes.Equal(spoiled, c.Payload)
 	c.Payload = spoiled
 	return changed
 }
 
-func applyOtherTime(header *fsm.EntryHeader, _ *fsm.Command) bool {
+func applyOtherTime(header *machine.EntryHeader, _ *machine.Command) bool {
 	header.Time += 1000
 	return true
 }
 
 // applyEmptySweep leaves the command out, by putting one without effect in its place.
-func applyEmptySweep(_ *fsm.EntryHeader, c *fsm.Command) bool {
+func applyEmptySweep(_ *machine.EntryHeader, c *machine.Command) bool {
 	c.Type, c.Version, c.Payload = fsm.TypeSweep, 1, fsm.Sweep{}.Encode()
 	return true
 }
@@ -135,7 +136,7 @@ func (s *faultySim) startNode(id string) {
 }
 
 // diverge makes some nodes apply the next write wrongly in the same way, and waits until they have.
-func (s *faultySim) diverge(wrong func(*fsm.EntryHeader, *fsm.Command) bool, ids ...string) {
+func (s *faultySim) diverge(wrong func(*machine.EntryHeader, *machine.Command) bool, ids ...string) {
 	s.t.Helper()
 	for _, id := range ids {
 		s.machines[id].inject(wrong)

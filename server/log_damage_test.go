@@ -11,6 +11,7 @@ import (
 
 	"todod/deploy/testseed"
 	"todod/fsm"
+	"todod/fsm/machine"
 	"todod/server/datadir"
 	"todod/server/datadir/offline"
 	"todod/server/nodeerr"
@@ -19,7 +20,7 @@ import (
 
 // entryWithoutCommands returns a valid log entry of term 1 that changes nothing.
 func entryWithoutCommands(index uint64) *raft.Log {
-	data := fsm.EncodeLogEntry(fsm.EntryHeader{Time: int64(index), Term: 1}, nil)
+	data := machine.EncodeLogEntry(machine.EntryHeader{Time: int64(index), Term: 1}, nil)
 	return &raft.Log{Index: index, Term: 1, Type: raft.LogCommand, Data: data}
 }
 
@@ -132,7 +133,7 @@ func TestAdviceForALogThatIsDamagedWhileRunning(t *testing.T) {
 				// A stand-in with the node's state gets the failure, so that the real node keeps running.
 				damaged := &Node{id: id, log: s.log, ended: make(chan struct{}), folder: s.node(id).folder}
 				damaged.current.Store(s.groupOf(id))
-				damaged.storageFailed(fsm.ErrDamaged)
+				damaged.storageFailed(machine.ErrDamaged)
 				if why := damaged.Err(); why.Code != nodeerr.ExitUnknownEntry || !strings.Contains(why.Reason, want) {
 					t.Errorf("%s with %d voters: got %d %q, want the advice %q", id, voters, why.Code, why.Reason, want)
 				}

@@ -12,7 +12,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"todod/fsm"
+	"todod/fsm/machine"
 )
 
 // startWithTruncatedLogs starts a cluster that truncates its logs early, so that a lost replica cannot be rebuilt from
@@ -85,7 +85,7 @@ func (s *sim) divergeLeader() (old string) {
 		t.Fatal(err)
 	}
 	for i := range uint64(2 * simTrailing) {
-		l := &raft.Log{Index: lastShared + 1 + i, Term: term, Data: fsm.EncodeLogEntry(fsm.EntryHeader{Term: term}, nil)}
+		l := &raft.Log{Index: lastShared + 1 + i, Term: term, Data: machine.EncodeLogEntry(machine.EntryHeader{Term: term}, nil)}
 		if err := logs.StoreLog(l); err != nil {
 			t.Fatal(err)
 		}

@@ -23,7 +23,7 @@ const (
 // WriteOptions configure a write.
 type WriteOptions struct {
 	Key       string // Idempotency-Key, "" for none
-	Principal string // the writer (see fsm.Command), to whom list names are relative; ignored without accounts
+	Principal string // the writer (see machine.Command), to whom list names are relative; ignored without accounts
 }
 
 // ReadOptions configure a read.

@@ -7,6 +7,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"todod/fsm"
+	"todod/fsm/machine"
 	"todod/server/raft/raftlog"
 )
 
@@ -67,7 +68,7 @@ func (a *audit) note(n *node, l *raft.Log) {
 		return
 	}
 
-	stamp, commands, err := fsm.DecodeLogEntry(l.Data)
+	stamp, commands, err := machine.DecodeLogEntry(l.Data)
 	if err != nil || stamp.Term > l.Term {
 		a.r.violation("index %d at %s is of term %d and says that it was proposed in term %d: %v", l.Index, n.ID, l.Term, stamp.Term, err)
 	}

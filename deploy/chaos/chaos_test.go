@@ -18,6 +18,7 @@ import (
 	"todod/cmd/localnode"
 	"todod/deploy/chaos/history"
 	"todod/fsm"
+	"todod/fsm/machine"
 	"todod/httpapi/api"
 )
 
@@ -257,14 +258,14 @@ func TestSharedLists(t *testing.T) {
 }
 
 func TestAudit(t *testing.T) {
-	entry := func(index, term, stamped uint64, c fsm.Command) *raft.Log {
+	entry := func(index, term, stamped uint64, c machine.Command) *raft.Log {
 		return &raft.Log{Index: index, Term: term, Type: raft.LogCommand,
-			Data: fsm.EncodeLogEntry(fsm.EntryHeader{Term: stamped}, []*fsm.Command{&c})}
+			Data: machine.EncodeLogEntry(machine.EntryHeader{Term: stamped}, []*machine.Command{&c})}
 	}
 	open := func(index, term uint64, leader string) *raft.Log {
-		return entry(index, term, term, fsm.Command{Type: fsm.TypeTerm, Version: 1, Payload: fsm.Term{Node: leader, Epoch: index}.Encode()})
+		return entry(index, term, term, machine.Command{Type: fsm.TypeTerm, Version: 1, Payload: fsm.Term{Node: leader, Epoch: index}.Encode()})
 	}
-	sweep := fsm.Command{Type: fsm.TypeSweep, Version: 1}
+	sweep := machine.Command{Type: fsm.TypeSweep, Version: 1}
 	for name, c := range map[string]struct {
 		logs []*raft.Log
 		want string

@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"todod/fsm"
+	"todod/fsm/machine"
 	"todod/server/internal/remedy"
 	"todod/server/nodeerr"
 )
@@ -18,7 +19,7 @@ func ReplicaExit(err error) *nodeerr.Exit {
 		return newer
 	}
 	switch {
-	case errors.Is(err, fsm.ErrUnknown):
+	case errors.Is(err, machine.ErrUnknown):
 		return nodeerr.Exitf(nodeerr.ExitFolderRefused, "the data folder was written by a newer todod: run that version")
 	case errors.Is(err, fsm.ErrForeign):
 		return nodeerr.Exitf(nodeerr.ExitFolderRefused,
@@ -33,7 +34,7 @@ func ReplicaExit(err error) *nodeerr.Exit {
 // TooNew returns the exit of a node whose cluster uses a version that this program cannot read, and nil for any other
 // error. The folder is unchanged: a newer program can continue with it.
 func TooNew(err error) *nodeerr.Exit {
-	var newer *fsm.TooNew
+	var newer *machine.TooNew
 	if !errors.As(err, &newer) {
 		return nil
 	}

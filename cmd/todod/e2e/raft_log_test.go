@@ -15,6 +15,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"todod/fsm"
+	statemachine "todod/fsm/machine"
 	"todod/fsm/todo"
 	"todod/httpapi/api"
 	"todod/server/raft/raftlog"
@@ -37,9 +38,9 @@ func markStrings(v reflect.Value) {
 }
 
 // markedCommands returns a command of each possible type, and one for each kind of operation. All are full of the marker.
-func markedCommands() (all []fsm.Command) {
+func markedCommands() (all []statemachine.Command) {
 	for n := range 256 {
-		all = append(all, fsm.Command{Type: fsm.Type(n), Version: 1, Payload: []byte("\x06" + logMarker + logMarker)})
+		all = append(all, statemachine.Command{Type: statemachine.Type(n), Version: 1, Payload: []byte("\x06" + logMarker + logMarker)})
 	}
 	for n := range 256 {
 		op := todo.Op{Kind: todo.Kind(n)}
@@ -61,14 +62,14 @@ func markedCommands() (all []fsm.Command) {
 }
 
 // appendToLog appends an entry for each command to the log of a dead node, and returns the first index.
-func appendToLog(t *testing.T, n *node, commands []fsm.Command) (first uint64) {
+func appendToLog(t *testing.T, n *node, commands []statemachine.Command) (first uint64) {
 	log, err := raftlog.Open(filepath.Join(n.Data, n.ID), raftlog.Options{})
 	must(t, err)
 	last, err := log.LastIndex()
 	must(t, err)
 	var entries []*raft.Log
 	for i := range commands {
-		data := fsm.EncodeLogEntry(fsm.EntryHeader{}, []*fsm.Command{&commands[i]})
+		data := statemachine.EncodeLogEntry(statemachine.EntryHeader{}, []*statemachine.Command{&commands[i]})
 		entries = append(entries, &raft.Log{Index: last + 1 + uint64(i), Term: log.Term.Load(), Data: data})
 	}
 	must(t, log.StoreLogs(entries))
@@ -103,9 +104,9 @@ func TestE2ELogShowsNoContent(t *testing.T) {
 	}
 	allowed := regexp.MustCompile(`^\{"index":\d+,"term":\d+,"kind":"commands","operations":\{"([a-z_]{3,14})":1\}` +
 		`(?:,"cluster_commands":\{"([a-z]+)":1\})?\}$`)
-	clusterCommands := map[fsm.Type]string{
+	clusterCommands := map[statemachine.Type]string{
 		fsm.TypeTerm: "term", fsm.TypeSession: "session", fsm.TypeMember: "member", fsm.TypeVersion: "version",
-		fsm.TypeSecret: "secret", fsm.TypeMark: "mark", fsm.TypeSweep: "sweep", fsm.TypePurge: "purge",
+		fsm.TypeSecret: "secret", statemachine.TypeMark: "mark", fsm.TypeSweep: "sweep", fsm.TypePurge: "purge",
 	}
 	names := map[string]int{}
 	for i, entry := range answer.Entries[first-1:] {

@@ -15,6 +15,7 @@ import (
 	"todod/deploy/need"
 	"todod/deploy/testseed"
 	"todod/fsm"
+	"todod/fsm/machine"
 	"todod/fsm/todo"
 	"todod/httpapi/internal/listindex"
 )
@@ -25,7 +26,7 @@ var cacheQueries = []string{"milk", "m", "oat milk", "mlik", "tist", "cafe", "01
 func (s *store) try(op todo.Op) bool {
 	s.index++
 	cmd := fsm.TodoCommand(&todo.Command{Ops: []todo.Op{op}})
-	data := fsm.EncodeLogEntry(fsm.EntryHeader{Time: int64(s.index)}, []*fsm.Command{&cmd})
+	data := machine.EncodeLogEntry(machine.EntryHeader{Time: int64(s.index)}, []*machine.Command{&cmd})
 	return s.r.Apply(&raft.Log{Index: s.index, Term: 1, Data: data}).([]fsm.Result)[0].Code == todo.OK
 }
 
@@ -133,7 +134,7 @@ func (s *store) restore(backup []byte) {
 	s.check(err)
 	w, _ := s.r.Window()
 	restore := fsm.RestoreBackup{Hash: about.Hash, Size: about.Size, Epoch: w.Epoch + 1}
-	s.apply(&fsm.Command{Type: fsm.TypeRestore, Version: 1, Payload: restore.Encode()})
+	s.apply(&machine.Command{Type: fsm.TypeRestore, Version: 1, Payload: restore.Encode()})
 }
 
 // wantAsScan compares two pages of a search with a cache with those of a scan. It returns the number of hits.

@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"todod/fsm"
+	"todod/fsm/machine"
 	"todod/fsm/todo"
 	"todod/httpapi/text/fold"
 )
@@ -30,15 +31,15 @@ func newStore(t testing.TB) *store {
 	}
 	t.Cleanup(func() { r.Abandon() })
 	s := &store{t: t, r: r}
-	s.apply(&fsm.Command{Type: fsm.TypeTerm, Version: 1, Payload: fsm.Term{Node: "n1", Epoch: 7}.Encode()},
-		&fsm.Command{Type: fsm.TypeVersion, Version: 1, Payload: fsm.Version{Group: fsm.MaxVersion}.Encode()})
+	s.apply(&machine.Command{Type: fsm.TypeTerm, Version: 1, Payload: fsm.Term{Node: "n1", Epoch: 7}.Encode()},
+		&machine.Command{Type: fsm.TypeVersion, Version: 1, Payload: fsm.Version{Group: fsm.MaxVersion}.Encode()})
 	return s
 }
 
-func (s *store) apply(cmds ...*fsm.Command) {
+func (s *store) apply(cmds ...*machine.Command) {
 	s.t.Helper()
 	s.index++
-	out := s.r.Apply(&raft.Log{Index: s.index, Term: 1, Data: fsm.EncodeLogEntry(fsm.EntryHeader{Time: int64(s.index)}, cmds)})
+	out := s.r.Apply(&raft.Log{Index: s.index, Term: 1, Data: machine.EncodeLogEntry(machine.EntryHeader{Time: int64(s.index)}, cmds)})
 	for _, res := range out.([]fsm.Result) {
 		if res.Code != todo.OK {
 			s.t.Fatalf("code %d", res.Code)

@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"todod/fsm"
+	"todod/fsm/machine"
 	"todod/server/datadir"
 	"todod/server/datadir/nodekey"
 	"todod/server/internal/badblock"
@@ -143,9 +144,9 @@ func logDamage(err error) error {
 		return errUnreadableLog
 	case raftlog.Exit(err).Code == nodeerr.ExitFolderRefused:
 		return errForeignLog
-	case errors.Is(err, fsm.ErrDamaged):
+	case errors.Is(err, machine.ErrDamaged):
 		return nodeerr.Exitf(nodeerr.ExitUnknownEntry, "the log is damaged (%s)",
-			strings.TrimSuffix(err.Error(), ": "+fsm.ErrDamaged.Error()))
+			strings.TrimSuffix(err.Error(), ": "+machine.ErrDamaged.Error()))
 	}
 	return nodeerr.Exitf(nodeerr.ExitStorage, "%v", err)
 }

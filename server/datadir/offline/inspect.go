@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"todod/fsm"
+	"todod/fsm/machine"
 	"todod/server/datadir"
 	"todod/server/internal/badblock"
 	"todod/server/nodeerr"
@@ -62,7 +63,7 @@ func (s *Info) Voter(id string) bool {
 func (s *Info) LastWrite() (at time.Time, unapplied int) {
 	millis := s.Replica.RevTime
 	for _, entry := range s.entries {
-		header, commands, _ := fsm.DecodeLogEntry(entry.Data) // Raft's own entries have no commands
+		header, commands, _ := machine.DecodeLogEntry(entry.Data) // Raft's own entries have no commands
 		for _, command := range commands {
 			if command.Type == fsm.TypeTodo || command.Type == fsm.TypeRestore {
 				millis = max(millis, header.Time)
@@ -206,9 +207,9 @@ func logExit(err error) error {
 	switch {
 	case errors.As(err, new(*nodeerr.Exit)):
 		return err
-	case errors.Is(err, fsm.ErrUnknown):
+	case errors.Is(err, machine.ErrUnknown):
 		return nodeerr.Exitf(nodeerr.ExitUnknownEntry, "the log has an entry of a newer todod: use that version (%v)", nodeerr.Cause(err))
-	case errors.Is(err, fsm.ErrDamaged):
+	case errors.Is(err, machine.ErrDamaged):
 		return nodeerr.Exitf(nodeerr.ExitUnknownEntry, "the log is damaged: use another node, or restore a backup (%v)", nodeerr.Cause(err))
 	}
 	return nodeerr.Exitf(nodeerr.StorageCode(err), "the log cannot be read: use another node, or restore a backup (%v)", nodeerr.Cause(err))

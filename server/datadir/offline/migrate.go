@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"todod/fsm"
+	"todod/fsm/machine"
 	"todod/server/datadir"
 	"todod/server/nodeerr"
 )
@@ -103,7 +104,7 @@ func (r *Recovery) migrateReplica(dir string, info *Info, cluster *fsm.NewCluste
 	if r.migrating {
 		cluster.Epoch = 0 // a single node keeps its epoch
 	}
-	if err := info.format0.Migrate(dir, *cluster, time.Now()); errors.Is(err, fsm.ErrDamaged) {
+	if err := info.format0.Migrate(dir, *cluster, time.Now()); errors.Is(err, machine.ErrDamaged) {
 		return logExit(err)
 	} else if err != nil {
 		return err

@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"todod/fsm"
+	"todod/fsm/machine"
 	"todod/server/datadir"
 	"todod/server/raft/raftlog"
 )
@@ -59,7 +60,7 @@ func verify(data, id string) (*Verified, error) {
 	if verified.damage == errForeignReplica {
 		return nil, datadir.ReplicaExit(fsm.ErrForeign)
 	}
-	if verified.Lost.From != 0 && errors.Is(verified.logError, fsm.ErrDamaged) { // the log ends before the replica
+	if verified.Lost.From != 0 && errors.Is(verified.logError, machine.ErrDamaged) { // the log ends before the replica
 		return nil, raftlog.Exit(verified.logError)
 	}
 	if verified.Lost.From != 0 { // the log does not continue the replica

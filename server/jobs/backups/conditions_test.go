@@ -17,7 +17,7 @@ import (
 // A daily schedule attempts no backup while it is paused. The extra backup after a restore waits until the node has
 // caught up, but a regular backup does not. A failed attempt is repeated after a minute.
 func TestWhenABackupIsAttempted(t *testing.T) {
-	withMachine(t, func(m *machine) {
+	withHost(t, func(m *host) {
 		// Replace the schedule with one that the test can pause, and that deletes no file.
 		var paused, catchingUp atomic.Bool
 		m.stop()

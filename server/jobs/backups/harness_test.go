@@ -17,6 +17,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"todod/fsm"
+	"todod/fsm/machine"
 	"todod/fsm/todo"
 )
 
@@ -32,8 +33,8 @@ func script(t *testing.T, text string) string {
 
 const day = 24 * time.Hour
 
-// machine runs a daily schedule that keeps two backups of a real replica.
-type machine struct {
+// host runs a daily schedule that keeps two backups of a real replica.
+type host struct {
 	*Schedule
 	t         *testing.T
 	data, dir string // the node's data folder, and the folder of the backups
@@ -48,10 +49,10 @@ type machine struct {
 	skipped         atomic.Int64 // see passTime
 }
 
-// withMachine runs a test in virtual time, with an empty replica and a running schedule.
-func withMachine(t *testing.T, test func(*machine)) {
+// withHost runs a test in virtual time, with an empty replica and a running schedule.
+func withHost(t *testing.T, test func(*host)) {
 	synctest.Test(t, func(t *testing.T) {
-		m := &machine{t: t, data: t.TempDir(), dir: t.TempDir(), stop: func() {}}
+		m := &host{t: t, data: t.TempDir(), dir: t.TempDir(), stop: func() {}}
 		var err error
 		m.replica, err = fsm.Open(fsm.Config{Dir: m.data, NoSync: true})
 		m.must(err)
@@ -64,7 +65,7 @@ func withMachine(t *testing.T, test func(*machine)) {
 }
 
 // must fails the test if any of the steps has failed.
-func (m *machine) must(errs ...error) {
+func (m *host) must(errs ...error) {
 	m.t.Helper()
 	if err := errors.Join(errs...); err != nil {
 		m.t.Fatal(err)
@@ -72,20 +73,20 @@ func (m *machine) must(errs ...error) {
 }
 
 // apply applies a command as the next log entry.
-func (m *machine) apply(c fsm.Command) {
+func (m *host) apply(c machine.Command) {
 	m.index++
-	data := fsm.EncodeLogEntry(fsm.EntryHeader{Time: time.Now().UnixMilli()}, []*fsm.Command{&c})
+	data := machine.EncodeLogEntry(machine.EntryHeader{Time: time.Now().UnixMilli()}, []*machine.Command{&c})
 	m.replica.Apply(&raft.Log{Index: m.index, Term: 1, Type: raft.LogCommand, Data: data})
 }
 
 // addTodo adds one to-do to the replica.
-func (m *machine) addTodo() {
+func (m *host) addTodo() {
 	op := todo.Op{Kind: todo.Add, List: "home", Fields: todo.Fields{Title: "Milk"}}
 	m.apply(fsm.NewCommand(fsm.TypeTodo, fsm.EncodeTodo(&todo.Command{Ops: []todo.Op{op}})))
 }
 
 // restore replaces the replica's data with a backup file.
-func (m *machine) restore(path string) {
+func (m *host) restore(path string) {
 	content, err := os.ReadFile(path)
 	m.must(err)
 	about, err := m.replica.StageBackup(bytes.NewReader(content), true)
@@ -94,7 +95,7 @@ func (m *machine) restore(path string) {
 }
 
 // backup writes a backup of the replica, unless the test makes it hang or fail.
-func (m *machine) backup(ctx context.Context, to io.Writer) (fsm.BackupInfo, error) {
+func (m *host) backup(ctx context.Context, to io.Writer) (fsm.BackupInfo, error) {
 	if m.hangs.Load() {
 		<-ctx.Done()
 	}
@@ -106,18 +107,18 @@ func (m *machine) backup(ctx context.Context, to io.Writer) (fsm.BackupInfo, err
 }
 
 // passTime moves the cluster's time, and lets the schedule notice. Sleeping through days would take a step for each second.
-func (m *machine) passTime(d time.Duration) {
+func (m *host) passTime(d time.Duration) {
 	m.skipped.Add(int64(d))
 	time.Sleep(2 * time.Second)
 	synctest.Wait()
 }
 
 // letScheduleRun gives the schedule the two seconds that it needs to act on a change.
-func (m *machine) letScheduleRun() { m.passTime(0) }
+func (m *host) letScheduleRun() { m.passTime(0) }
 
 // restart replaces the running schedule with a new one on the same folders, as a restart of the node does. The schedule
 // makes a backup a day and keeps two. Its callbacks stand for the node, and a test steers them through the fields of m.
-func (m *machine) restart() {
+func (m *host) restart() {
 	m.stop()
 	m.Schedule = &Schedule{Config: Config{
 		Dir: m.dir, Data: m.data, Every: day, Keep: 2, Node: "n1",
@@ -163,7 +164,7 @@ func (m *machine) restart() {
 }
 
 // files returns the paths of the backups, oldest first.
-func (m *machine) files() []string {
+func (m *host) files() []string {
 	files, _ := filepath.Glob(m.dir + "/*.backup")
 	return files
 }
@@ -176,7 +177,7 @@ type backupState struct {
 }
 
 // want ends the test unless the backups are in the given state.
-func (m *machine) want(when string, want backupState) {
+func (m *host) want(when string, want backupState) {
 	m.t.Helper()
 	got := backupState{files: len(m.files()), todosInLastGood: m.LastEntries(), gone: m.Gone()}
 	if got != want || (m.Last() == 0) != (want.todosInLastGood == 0) {

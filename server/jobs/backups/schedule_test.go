@@ -19,7 +19,7 @@ import (
 // A daily schedule that keeps two backups begins with the first write. A restore and a join each cause an extra backup,
 // which does not count among the two.
 func TestBackupFollowsTheFirstWriteARestoreAndAJoin(t *testing.T) {
-	withMachine(t, func(m *machine) {
+	withHost(t, func(m *host) {
 		m.passTime(3 * day)
 		m.want("before the first write", backupState{files: 0, todosInLastGood: 0})
 		if m.Due() {
@@ -63,7 +63,7 @@ func TestBackupFollowsTheFirstWriteARestoreAndAJoin(t *testing.T) {
 
 // A backup without data, or a damaged one, stays in the folder but does not count as the last good backup.
 func TestDamagedAndEmptyBackupsAreNotGood(t *testing.T) {
-	withMachine(t, func(m *machine) {
+	withHost(t, func(m *host) {
 		// An older release has made a backup of the empty replica, and recorded its off-site copy.
 		m.stop()
 		var empty bytes.Buffer
@@ -110,7 +110,7 @@ func TestLostNewestBackupIsReplacedOnceAnInterval(t *testing.T) {
 		"deleted":     {os.Remove, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
-			withMachine(t, func(m *machine) {
+			withHost(t, func(m *host) {
 				loseNewest := func() {
 					m.addTodo() // so that a replacement differs
 					m.must(c.lose(slices.Max(m.files())))
@@ -146,7 +146,7 @@ func TestLostNewestBackupIsReplacedOnceAnInterval(t *testing.T) {
 
 // A damaged backup does not count among the three that are kept. It is deleted once three good ones are newer.
 func TestDamagedBackupPushesOutNoGoodOne(t *testing.T) {
-	withMachine(t, func(m *machine) {
+	withHost(t, func(m *host) {
 		m.Keep = 3
 		for range 3 {
 			m.addTodo()
@@ -171,7 +171,7 @@ func TestDamagedBackupPushesOutNoGoodOne(t *testing.T) {
 
 // On a full disk, the pause between attempts doubles from a minute up to an hour. The earlier backup stays.
 func TestPauseGrowsAfterFailures(t *testing.T) {
-	withMachine(t, func(m *machine) {
+	withHost(t, func(m *host) {
 		m.addTodo()
 		m.letScheduleRun()
 		m.full.Store(true)
@@ -210,7 +210,7 @@ func TestAnotherDiskIsCheckedFirstAndGetsASpooledBackup(t *testing.T) {
 		need.Skip(t, need.Other("a second file system", "mount /dev/shm"))
 	}
 
-	withMachine(t, func(m *machine) {
+	withHost(t, func(m *host) {
 		m.dir = other
 		m.restart()
 		m.full.Store(true) // the backup claims a size of 1<<60 bytes
@@ -231,7 +231,7 @@ func TestAnotherDiskIsCheckedFirstAndGetsASpooledBackup(t *testing.T) {
 }
 
 func TestBackupThatHangsIsAFailure(t *testing.T) {
-	withMachine(t, func(m *machine) {
+	withHost(t, func(m *host) {
 		m.hangs.Store(true)
 		m.addTodo()
 		time.Sleep(5 * time.Hour)
@@ -259,7 +259,7 @@ func TestRoomLeavesTheReserve(t *testing.T) {
 // The disk with the backups is unmounted, which leaves an empty folder. The schedule makes new backups there, but
 // reports the earlier ones as gone until the disk returns or the operator dismisses the report.
 func TestGoneBackupsAreReportedUntilTheyReturnOrAreDismissed(t *testing.T) {
-	withMachine(t, func(m *machine) {
+	withHost(t, func(m *host) {
 		unmount := func() { m.must(os.Rename(m.dir, m.dir+".usb"), os.Mkdir(m.dir, 0o700)) }
 		m.addTodo()
 		m.letScheduleRun()
@@ -296,7 +296,7 @@ func TestGoneBackupsAreReportedUntilTheyReturnOrAreDismissed(t *testing.T) {
 }
 
 func TestBackupsThatAnOlderReleaseRotatedAreNotGone(t *testing.T) {
-	withMachine(t, func(m *machine) {
+	withHost(t, func(m *host) {
 		m.addTodo()
 		m.letScheduleRun()
 		path := filepath.Join(m.data, noteFile)
@@ -315,7 +315,7 @@ func TestBackupsThatAnOlderReleaseRotatedAreNotGone(t *testing.T) {
 // restart, until a later copy has none.
 func TestWarningOfACopyIsNoFailure(t *testing.T) {
 	warning := Command(script(t, "echo 'todod-warning: old snapshots stay'"), "", "n1")(t.Context(), "c1")
-	withMachine(t, func(m *machine) {
+	withHost(t, func(m *host) {
 		var calls atomic.Int64
 		m.copyTo = func(context.Context, string) error {
 			if calls.Add(1) == 1 {
@@ -342,7 +342,7 @@ func TestWarningOfACopyIsNoFailure(t *testing.T) {
 
 // A replaced cluster never becomes ready.
 func TestPausedScheduleKnowsItsBackupsAtOnce(t *testing.T) {
-	withMachine(t, func(m *machine) {
+	withHost(t, func(m *host) {
 		m.addTodo()
 		m.letScheduleRun()
 		m.stop()

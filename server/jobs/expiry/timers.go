@@ -11,6 +11,7 @@ import (
 	"unique"
 
 	"todod/fsm"
+	"todod/fsm/machine"
 	"todod/fsm/todo"
 )
 
@@ -168,7 +169,7 @@ func (ts *Timers) UntilNext() time.Duration {
 
 // Due returns the commands that end at most limit values whose time is up. Their timers stay for a retry, until Follow
 // sees the change. The view must be that of the last Follow, and has the principal Root afterwards.
-func (ts *Timers) Due(v *fsm.View, limit int) []fsm.Command {
+func (ts *Timers) Due(v *fsm.View, limit int) []machine.Command {
 	var due []*timer
 	for len(due) < limit && ts.UntilNext() <= 0 {
 		t := ts.queue[0]
@@ -181,7 +182,7 @@ func (ts *Timers) Due(v *fsm.View, limit int) []fsm.Command {
 	}
 
 	v.As(fsm.Root, 0) // the commands are sent as Root, so they must name the lists as Root sees them
-	cmds := make([]fsm.Command, len(due))
+	cmds := make([]machine.Command, len(due))
 	for i, t := range due {
 		cmds[i] = expireCommand(v, t)
 	}
@@ -190,7 +191,7 @@ func (ts *Timers) Due(v *fsm.View, limit int) []fsm.Command {
 
 // expireCommand returns the command that ends the timed rev of a value. Its condition protects a renewal that reaches
 // the log first.
-func expireCommand(v *fsm.View, t *timer) fsm.Command {
+func expireCommand(v *fsm.View, t *timer) machine.Command {
 	name := v.DisplayName(t.listName.Value())
 	list, _ := v.List(name)
 

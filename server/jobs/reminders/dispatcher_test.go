@@ -11,6 +11,7 @@ import (
 
 	"todod/deploy/need"
 	"todod/fsm"
+	"todod/fsm/machine"
 )
 
 // A message that cannot be delivered is retried for a day, always with the same ID, and then abandoned.
@@ -164,8 +165,8 @@ func TestDeliveredMessageIsNotResent_Race_Slow(t *testing.T) {
 		p := newDispatcher(Leader{Replica: c.replica,
 			Now:  func() (time.Time, error) { return c.now(), nil },
 			Send: func(context.Context, *fsm.Target, *fsm.Message) error { sent.Add(1); return nil },
-			Propose: func(typ fsm.Type, _ string, payload []byte, reply func(fsm.Result, error)) {
-				reply(c.apply(fsm.Command{Type: typ, Version: 1, Payload: payload}), nil)
+			Propose: func(typ machine.Type, _ string, payload []byte, reply func(fsm.Result, error)) {
+				reply(c.apply(machine.Command{Type: typ, Version: 1, Payload: payload}), nil)
 			},
 		})
 

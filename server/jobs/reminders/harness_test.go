@@ -18,6 +18,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"todod/fsm"
+	"todod/fsm/machine"
 	"todod/fsm/todo"
 )
 
@@ -46,7 +47,7 @@ func inCluster(t *testing.T, f func(c *cluster)) {
 		}
 		c := &cluster{t: t, replica: r, stopLeader: func() {}}
 		// Begin the log as a leader begins its term.
-		c.apply(fsm.Command{Type: fsm.TypeTerm, Version: 1, Payload: fsm.Term{Node: "n1", Epoch: 1}.Encode()})
+		c.apply(machine.Command{Type: fsm.TypeTerm, Version: 1, Payload: fsm.Term{Node: "n1", Epoch: 1}.Encode()})
 		f(c)
 		c.stopLeader()
 		if err := r.Close(); err != nil {
@@ -59,12 +60,12 @@ func inCluster(t *testing.T, f func(c *cluster)) {
 func (c *cluster) now() time.Time { return time.Now().Add(time.Duration(c.skew.Load())) }
 
 // apply applies a command as the next log entry.
-func (c *cluster) apply(cmd fsm.Command) fsm.Result {
+func (c *cluster) apply(cmd machine.Command) fsm.Result {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.index++
 	c.replica.Stamp(&cmd)
-	data := fsm.EncodeLogEntry(fsm.EntryHeader{Time: max(c.now().UnixMilli(), c.replica.Time())}, []*fsm.Command{&cmd})
+	data := machine.EncodeLogEntry(machine.EntryHeader{Time: max(c.now().UnixMilli(), c.replica.Time())}, []*machine.Command{&cmd})
 	return c.replica.Apply(&raft.Log{Index: c.index, Term: 1, Type: raft.LogCommand, Data: data}).([]fsm.Result)[0]
 }
 
@@ -101,7 +102,7 @@ func (c *cluster) startLeader() {
 	done := make(chan struct{})
 	l := Leader{Replica: c.replica, Log: slog.New(slog.NewTextHandler(io.Discard, nil)),
 		Now: func() (time.Time, error) { return c.now(), nil },
-		Propose: func(typ fsm.Type, _ string, payload []byte, reply func(fsm.Result, error)) {
+		Propose: func(typ machine.Type, _ string, payload []byte, reply func(fsm.Result, error)) {
 			if c.refuse.Load() {
 				reply(fsm.Result{}, errors.New("overloaded"))
 				return

@@ -14,6 +14,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"todod/fsm"
+	"todod/fsm/machine"
 )
 
 // Leader holds this package's dependencies on the leader.
@@ -22,7 +23,7 @@ type Leader struct {
 	Now     func() (time.Time, error) // the current time; fails if the clock is unreliable
 	// Propose sends a command through the process of a list, or straight to the log for "". It calls done once, from any
 	// goroutine.
-	Propose func(typ fsm.Type, list string, payload []byte, done func(fsm.Result, error))
+	Propose func(typ machine.Type, list string, payload []byte, done func(fsm.Result, error))
 	Send    Sender
 	Log     *slog.Logger
 	Metrics *Metrics

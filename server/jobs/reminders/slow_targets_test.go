@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"todod/fsm"
+	"todod/fsm/machine"
 	"todod/fsm/todo"
 )
 
@@ -39,7 +40,7 @@ func (c *cluster) leadFor(s *slowTarget) {
 		Replica: c.replica,
 		Log:     slog.New(slog.DiscardHandler),
 		Now:     func() (time.Time, error) { return c.now(), nil },
-		Propose: func(typ fsm.Type, _ string, payload []byte, reply func(fsm.Result, error)) {
+		Propose: func(typ machine.Type, _ string, payload []byte, reply func(fsm.Result, error)) {
 			go func() { reply(c.apply(fsm.NewCommand(typ, payload)), nil) }()
 		},
 		Send: func(ctx context.Context, _ *fsm.Target, _ *fsm.Message) error {

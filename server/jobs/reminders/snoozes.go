@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"todod/fsm"
+	"todod/fsm/machine"
 )
 
 // endSnoozes proposes TypeWake whenever a snooze is due. The command has no payload, so proposing it twice does no harm.
@@ -55,7 +56,7 @@ func untilNext(next int64, now time.Time) time.Duration {
 }
 
 // commit proposes a command and waits for its result.
-func (l *Leader) commit(typ fsm.Type, payload []byte) error {
+func (l *Leader) commit(typ machine.Type, payload []byte) error {
 	applied := make(chan error, 1)
 	l.Propose(typ, "", payload, func(_ fsm.Result, err error) { applied <- err })
 	return <-applied

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"todod/fsm"
+	"todod/fsm/machine"
 	"todod/server/internal/tick"
 	"todod/server/nodeerr"
 	"todod/server/raft/consensus"
@@ -56,9 +57,9 @@ func (s *Staging) Receive(from io.Reader, size int64) (fsm.BackupInfo, error) {
 
 	var errno syscall.Errno
 	switch {
-	case errors.Is(err, fsm.ErrNotBackup), errors.Is(err, fsm.ErrDamaged):
+	case errors.Is(err, fsm.ErrNotBackup), errors.Is(err, machine.ErrDamaged):
 		err = nodeerr.Refuse(nodeerr.Invalid, "%v: nothing was changed", err)
-	case errors.Is(err, fsm.ErrUnknown):
+	case errors.Is(err, machine.ErrUnknown):
 		err = nodeerr.Refuse(nodeerr.Invalid, "%v: run a todod that reads it, nothing was changed", err)
 	case errors.Is(err, consensus.ErrNoRoom), errors.Is(err, syscall.ENOSPC), errors.Is(err, syscall.EDQUOT):
 		err = nodeerr.Refuse(nodeerr.DiskFull,
@@ -174,7 +175,7 @@ func (s *Staging) propose(ctx context.Context, request restoreRequest) (restored
 	s.cfg.Step("confirmed")
 	request.Epoch = fsm.NewEpoch() // tells clients that the revisions they know belong to other data
 	s.cfg.Log.Info("restoring a backup", "sha256", request.Hash, "bytes", request.Size, "epoch", request.Epoch)
-	command := fsm.Command{Type: fsm.TypeRestore, Version: 1, Principal: request.Principal, Payload: request.Encode()}
+	command := machine.Command{Type: fsm.TypeRestore, Version: 1, Principal: request.Principal, Payload: request.Encode()}
 	res, err := leadership.Propose(ctx, command)
 	s.cfg.Step("applied")
 	return restoredAt{res.Epoch, res.Rev}, s.cfg.Refusal(res, err)

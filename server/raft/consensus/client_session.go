@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"todod/fsm"
+	"todod/fsm/machine"
 	"todod/fsm/todo"
 	"todod/server/nodeerr"
 )
@@ -56,7 +57,7 @@ func (g *Group) requestSession() error {
 
 	ctx, cancel := g.withRequestTimeout(g.ctx)
 	defer cancel()
-	w := write{g: g, cmd: fsm.Command{Type: fsm.TypeSession, Version: 1,
+	w := write{g: g, cmd: machine.Command{Type: fsm.TypeSession, Version: 1,
 		Payload: fsm.Session{Node: g.id, Boot: g.boot}.Encode()}}
 	res, err := w.try(ctx)
 	if g.ctx.Err() != nil {
@@ -87,7 +88,7 @@ func leaderDidNotAnswer() error {
 
 // withSessionError turns the refusal of a session into an error.
 func withSessionError(res fsm.Result, err error) (fsm.Result, error) {
-	if err == nil && (res.Code == fsm.SessionClosed || res.Code == fsm.NumberClosed) {
+	if err == nil && (res.Code == machine.SessionClosed || res.Code == machine.NumberClosed) {
 		return res, &sessionError{res.Code}
 	}
 	return res, err

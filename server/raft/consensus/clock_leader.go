@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"todod/fsm"
+	"todod/fsm/machine"
 	"todod/server/internal/tick"
 	"todod/server/nodeerr"
 )
@@ -59,7 +60,7 @@ func (l *Leadership) setTime(change fsm.SetTime) error {
 	g := l.g
 	cmd := change.Command("")
 	before := g.replica.Time()
-	entry := fsm.EncodeLogEntry(fsm.EntryHeader{Term: l.term}, []*fsm.Command{&cmd})
+	entry := machine.EncodeLogEntry(machine.EntryHeader{Term: l.term}, []*machine.Command{&cmd})
 	if err := g.raft.Apply(entry, setTimeTimeout).Error(); err != nil {
 		return err
 	}
@@ -80,7 +81,7 @@ func (l *Leadership) setTime(change fsm.SetTime) error {
 func (l *Leadership) logTimeChange() {
 	g := l.g
 	if c := g.clock(); c.jumps(g.replica.Time()) || g.timeChange(c, c.stamp()) != 0 {
-		_, _ = l.propose(l.ctx, fsm.TypeMark, nil) // watchClock retries
+		_, _ = l.propose(l.ctx, machine.TypeMark, nil) // watchClock retries
 	}
 }
 

@@ -16,6 +16,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"todod/fsm"
+	"todod/fsm/machine"
 	"todod/fsm/todo"
 	"todod/server/datadir"
 	"todod/server/events"
@@ -263,6 +264,6 @@ func (s *sim) countQuestions(action func(), thenWait time.Duration) int64 {
 }
 
 // fsmCommand wraps a command for the log, with an arbitrary client session and number.
-func fsmCommand(cmd *todo.Command) fsm.Command {
-	return fsm.Command{Type: fsm.TypeTodo, Version: 1, Session: 3, Number: 9, Low: 8, Payload: fsm.EncodeTodo(cmd)}
+func fsmCommand(cmd *todo.Command) machine.Command {
+	return machine.Command{Type: fsm.TypeTodo, Version: 1, Session: 3, Number: 9, Low: 8, Payload: fsm.EncodeTodo(cmd)}
 }

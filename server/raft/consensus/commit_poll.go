@@ -9,7 +9,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"todod/fsm"
+	"todod/fsm/machine"
 	"todod/server/raft/peer/calls"
 )
 
@@ -178,9 +178,9 @@ func countWrites(entry *raft.Log) (count int) {
 	if entry.Type != raft.LogCommand {
 		return 0
 	}
-	_, cmds, _ := fsm.DecodeLogEntry(entry.Data) // Apply reports an error
+	_, cmds, _ := machine.DecodeLogEntry(entry.Data) // Apply reports an error
 	for i := range cmds {
-		if cmds[i].Type != fsm.TypeMark {
+		if cmds[i].Type != machine.TypeMark {
 			count++
 		}
 	}

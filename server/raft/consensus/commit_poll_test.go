@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"todod/deploy/need"
-	"todod/fsm"
+	"todod/fsm/machine"
 )
 
 // untilPollsEnd is well over the 500 ms for which a follower keeps asking about an entry.
@@ -17,7 +17,7 @@ func TestFollowerAsksOnlyForWatchedWrites(t *testing.T) {
 	withCluster(t, 3, func(t *testing.T, s *sim) {
 		write := func() { s.mustAdd("n1", 1) }
 		mark := func() { // an entry at which the nodes compare hashes; it is no write
-			if _, err := s.node("n1").Leadership().propose(t.Context(), fsm.TypeMark, nil); err != nil {
+			if _, err := s.node("n1").Leadership().propose(t.Context(), machine.TypeMark, nil); err != nil {
 				t.Fatal(err)
 			}
 		}

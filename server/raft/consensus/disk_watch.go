@@ -8,6 +8,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"todod/fsm"
+	"todod/fsm/machine"
 	"todod/server/datadir"
 	"todod/server/datadir/diskmeter"
 	"todod/server/events"
@@ -195,7 +196,7 @@ func (d *diskWatch) checkStalled() error {
 
 // checkWrite returns an error if the disks cannot take a command now. Full disks only block to-do commands and chunks.
 // Others are small.
-func (d *diskWatch) checkWrite(typ fsm.Type) error {
+func (d *diskWatch) checkWrite(typ machine.Type) error {
 	if err := d.checkStalled(); err != nil {
 		return err
 	}

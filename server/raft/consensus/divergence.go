@@ -13,7 +13,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"todod/fsm"
+	"todod/fsm/machine"
 	"todod/server/datadir"
 	"todod/server/events"
 	"todod/server/internal/tick"
@@ -25,8 +25,8 @@ import (
 type Divergence struct {
 	Index uint64 `json:"index"` // the log entry, a mark
 	// Agreed is the last mark at which this node agreed with a majority, or 0 if there was none since it started.
-	Agreed uint64              `json:"agreed"`
-	Hashes map[string]fsm.Hash `json:"hashes"` // the reported hashes by node ID
+	Agreed uint64                  `json:"agreed"`
+	Hashes map[string]machine.Hash `json:"hashes"` // the reported hashes by node ID
 }
 
 // divergence compares this node's hashes with those of the others at each mark in the log. If a majority of the voters has other
@@ -38,8 +38,8 @@ type divergence struct {
 	lastAgreedIndex atomic.Uint64              // the last mark at which this node agreed with a majority
 
 	mu         sync.Mutex
-	reported   map[reportKey]fsm.Hash // hashes of the others at the current mark or later ones
-	lastMarkAt time.Time              // when this node reached the last mark, or started
+	reported   map[reportKey]machine.Hash // hashes of the others at the current mark or later ones
+	lastMarkAt time.Time                  // when this node reached the last mark, or started
 }
 
 type reportKey struct {
@@ -57,7 +57,7 @@ func (d *divergence) watch() {
 		after = own.Index
 		d.mu.Lock()
 		d.lastMarkAt = time.Now()
-		maps.DeleteFunc(d.reported, func(at reportKey, _ fsm.Hash) bool { return at.index < own.Index })
+		maps.DeleteFunc(d.reported, func(at reportKey, _ machine.Hash) bool { return at.index < own.Index })
 		d.mu.Unlock()
 		d.compare(own)
 	}
@@ -72,7 +72,7 @@ func (d *divergence) lastMark() time.Time {
 
 // compare checks this node's hash of its data against the other members' hashes at the same log index. If a majority
 // agrees on another hash, this node stops permanently. Otherwise it asks until all have answered or time runs out.
-func (d *divergence) compare(own fsm.Hash) {
+func (d *divergence) compare(own machine.Hash) {
 	deadline := time.Now().Add(min(markTimeout, d.g.cfg.MarkInterval))
 	for {
 		conf := d.g.configuration()
@@ -94,7 +94,7 @@ func (d *divergence) compare(own fsm.Hash) {
 }
 
 // ask sends this node's hash to each member whose hash at that log index is still unknown, and records the answers.
-func (d *divergence) ask(conf raft.Configuration, own fsm.Hash) {
+func (d *divergence) ask(conf raft.Configuration, own machine.Hash) {
 	known := d.reports(conf, own)
 	var wg sync.WaitGroup
 	for _, server := range conf.Servers {
@@ -107,7 +107,7 @@ func (d *divergence) ask(conf raft.Configuration, own fsm.Hash) {
 			ctx, cancel := context.WithTimeout(d.g.ctx, calls.Timeout)
 			defer cancel()
 			body, err := client.Call(ctx, calls.Mark, calls.JSON(own))
-			var hash fsm.Hash
+			var hash machine.Hash
 			if err == nil && json.Unmarshal(body, &hash) == nil {
 				d.noteReport(id, hash)
 			}
@@ -118,7 +118,7 @@ func (d *divergence) ask(conf raft.Configuration, own fsm.Hash) {
 
 // handle records the hashes of another node at a mark and returns this node's, or nothing if it has not reached the mark.
 func (d *divergence) handle(from string, body []byte) []byte {
-	var theirs fsm.Hash
+	var theirs machine.Hash
 	if json.Unmarshal(body, &theirs) != nil {
 		return nil
 	}
@@ -130,7 +130,7 @@ func (d *divergence) handle(from string, body []byte) []byte {
 	return calls.JSON(own)
 }
 
-func (d *divergence) noteReport(from string, h fsm.Hash) {
+func (d *divergence) noteReport(from string, h machine.Hash) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if len(d.reported) < maxReported {
@@ -139,10 +139,10 @@ func (d *divergence) noteReport(from string, h fsm.Hash) {
 }
 
 // reports returns the known hashes at a mark, including this node's.
-func (d *divergence) reports(conf raft.Configuration, own fsm.Hash) map[string]fsm.Hash {
+func (d *divergence) reports(conf raft.Configuration, own machine.Hash) map[string]machine.Hash {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	hashes := map[string]fsm.Hash{d.g.id: own}
+	hashes := map[string]machine.Hash{d.g.id: own}
 	for _, s := range conf.Servers {
 		id := string(s.ID)
 		if h, ok := d.reported[reportKey{id, own.Index}]; ok && id != d.g.id {
@@ -153,9 +153,9 @@ func (d *divergence) reports(conf raft.Configuration, own fsm.Hash) map[string]f
 }
 
 // majorityHash returns the hashes that a majority of all voters has.
-func majorityHash(conf raft.Configuration, hashes map[string]fsm.Hash) (hash fsm.Hash, decided bool) {
+func majorityHash(conf raft.Configuration, hashes map[string]machine.Hash) (hash machine.Hash, decided bool) {
 	allVoters := voters(conf)
-	votes := map[fsm.Hash]int{}
+	votes := map[machine.Hash]int{}
 	for _, v := range allVoters {
 		if h, ok := hashes[string(v.ID)]; ok {
 			votes[h]++
@@ -164,13 +164,13 @@ func majorityHash(conf raft.Configuration, hashes map[string]fsm.Hash) (hash fsm
 			}
 		}
 	}
-	return fsm.Hash{}, false
+	return machine.Hash{}, false
 }
 
 // conclude acts on a comparison of the nodes' hashes in which this node was not outvoted. If it is in the majority,
 // it reports the nodes that differ. If the hashes differ and none has a majority, it quarantines its replica, which
 // is then neither sent to other nodes nor backed up.
-func (d *divergence) conclude(own fsm.Hash, hashes map[string]fsm.Hash, inMajority bool) {
+func (d *divergence) conclude(own machine.Hash, hashes map[string]machine.Hash, inMajority bool) {
 	g := d.g
 	term := g.raft.CurrentTerm()
 	dissenters := differing(own, hashes)
@@ -200,7 +200,7 @@ func (d *divergence) conclude(own fsm.Hash, hashes map[string]fsm.Hash, inMajori
 var errUndecided = errors.New("the nodes' data differ and no majority agrees")
 
 // differing returns the nodes whose hashes differ from this node's, sorted.
-func differing(own fsm.Hash, hashes map[string]fsm.Hash) (ids []string) {
+func differing(own machine.Hash, hashes map[string]machine.Hash) (ids []string) {
 	for _, id := range slices.Sorted(maps.Keys(hashes)) {
 		if hashes[id] != own {
 			ids = append(ids, id)
@@ -210,7 +210,7 @@ func differing(own fsm.Hash, hashes map[string]fsm.Hash) (ids []string) {
 }
 
 // fence stops this node permanently, because a majority has different data. It first writes a report.
-func (d *divergence) fence(own fsm.Hash, hashes map[string]fsm.Hash) {
+func (d *divergence) fence(own machine.Hash, hashes map[string]machine.Hash) {
 	g := d.g
 	report := fenceReport{
 		Node: g.id, Group: g.cfg.Cluster, Time: g.cfg.Now().UTC(),

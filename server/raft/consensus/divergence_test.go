@@ -6,35 +6,35 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"todod/fsm"
+	"todod/fsm/machine"
 )
 
 // A node that does not answer counts for no side, and an index that no majority confirms does not count as agreed.
 func TestMissingHashIsNotAgreement(t *testing.T) {
 	// Three different hashes of the data at one log index.
-	a, b, c := fsm.Hash{Index: 9, Chain: "a"}, fsm.Hash{Index: 9, Chain: "b"}, fsm.Hash{Index: 9, Chain: "c"}
-	var undecided fsm.Hash
+	a, b, c := machine.Hash{Index: 9, Chain: "a"}, machine.Hash{Index: 9, Chain: "b"}, machine.Hash{Index: 9, Chain: "c"}
+	var undecided machine.Hash
 	cases := []struct {
 		voters   int
-		reported []fsm.Hash // by n1, n2...; the remaining voters do not answer
-		want     fsm.Hash   // the hash of a majority of the voters
+		reported []machine.Hash // by n1, n2...; the remaining voters do not answer
+		want     machine.Hash   // the hash of a majority of the voters
 	}{
-		{1, []fsm.Hash{a}, a},
-		{2, []fsm.Hash{a}, undecided},
-		{2, []fsm.Hash{a, b}, undecided},
-		{2, []fsm.Hash{a, a}, a},
-		{3, []fsm.Hash{a}, undecided},
-		{3, []fsm.Hash{a, b}, undecided},
-		{3, []fsm.Hash{a, b, b}, b},
-		{3, []fsm.Hash{b, b}, b},
-		{4, []fsm.Hash{a, a, b, b}, undecided},
-		{5, []fsm.Hash{a, a, b, b, c}, undecided},
-		{5, []fsm.Hash{a, a}, undecided},
-		{3, []fsm.Hash{a, b, c, c, c}, undecided}, // non-voters do not count
+		{1, []machine.Hash{a}, a},
+		{2, []machine.Hash{a}, undecided},
+		{2, []machine.Hash{a, b}, undecided},
+		{2, []machine.Hash{a, a}, a},
+		{3, []machine.Hash{a}, undecided},
+		{3, []machine.Hash{a, b}, undecided},
+		{3, []machine.Hash{a, b, b}, b},
+		{3, []machine.Hash{b, b}, b},
+		{4, []machine.Hash{a, a, b, b}, undecided},
+		{5, []machine.Hash{a, a, b, b, c}, undecided},
+		{5, []machine.Hash{a, a}, undecided},
+		{3, []machine.Hash{a, b, c, c, c}, undecided}, // non-voters do not count
 	}
 	for _, c := range cases {
 		var conf raft.Configuration
-		reported := map[string]fsm.Hash{}
+		reported := map[string]machine.Hash{}
 		for i := range max(c.voters, len(c.reported)) {
 			id, suffrage := fmt.Sprintf("n%d", i+1), raft.Voter
 			if i >= c.voters {
@@ -58,7 +58,7 @@ func TestMissingHashIsNotAgreement(t *testing.T) {
 		d := s.leader().divergence
 		const inMajority = false
 		// conclude records the result of one comparison from the node's own hash and all hashes that were reported.
-		d.conclude(a, map[string]fsm.Hash{s.leader().id: a}, inMajority)
+		d.conclude(a, map[string]machine.Hash{s.leader().id: a}, inMajority)
 		if d.lastAgreedIndex.Load() != 0 || d.undecided.Load() != nil {
 			t.Error("a mark without answers counted as agreed or diverged")
 		}

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 
 	"todod/fsm"
+	"todod/fsm/machine"
 	"todod/server/nodeerr"
 	"todod/server/raft/peer/calls"
 	"todod/server/raft/pipeline"
@@ -11,7 +12,7 @@ import (
 
 // encodeForward encodes a batch as the list name of each command, followed by the commands in the encoding of package fsm.
 func encodeForward(batch []*pipeline.Request) []byte {
-	cmds := make([]*fsm.Command, len(batch))
+	cmds := make([]*machine.Command, len(batch))
 	size := 0
 	for _, c := range batch {
 		size += c.Cmd.Size() + len(c.List) + 32
@@ -22,7 +23,7 @@ func encodeForward(batch []*pipeline.Request) []byte {
 		b = binary.AppendUvarint(b, uint64(len(c.List)))
 		b = append(b, c.List...)
 	}
-	return fsm.AppendCommands(b, cmds)
+	return machine.AppendCommands(b, cmds)
 }
 
 // cutBytes splits off a byte string that begins with its length as a uvarint: "\x02abc" gives "ab" and "c".
@@ -52,7 +53,7 @@ func decodeForward(b []byte) ([]*pipeline.Request, error) {
 		lists[i] = string(name)
 		b = rest
 	}
-	cmds, err := fsm.DecodeCommands(b)
+	cmds, err := machine.DecodeCommands(b)
 	if err != nil || len(cmds) != len(lists) {
 		return nil, calls.ErrMalformed
 	}

@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"todod/fsm"
+	"todod/fsm/machine"
 	"todod/server/nodeerr"
 	"todod/server/raft/pipeline"
 )
@@ -94,7 +94,7 @@ func TestAwaitSessionDoesNotSpin(t *testing.T) {
 // A drain is a goroutine that forwards a follower's queued writes to the leader. A slow disk allows more than
 // maxForwards of them, but the further drains carry only small batches. A large command waits until they have ended.
 func TestFurtherForwardsStaySmall(t *testing.T) {
-	large := &pipeline.Request{Cmd: fsm.Command{Payload: make([]byte, maxSlowForwardBytes+1)}}
+	large := &pipeline.Request{Cmd: machine.Command{Payload: make([]byte, maxSlowForwardBytes+1)}}
 	f := &forwarder{drains: maxForwards + 1}
 	f.submit(large)
 

@@ -14,6 +14,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"todod/fsm"
+	"todod/fsm/machine"
 	"todod/server/datadir"
 	"todod/server/events"
 	"todod/server/internal/remedy"
@@ -105,7 +106,7 @@ func Open(cfg Config) (*Group, error) {
 	g.commitPoll = &commitPoll{g: g, changed: make(chan struct{}, 1)}
 	g.peers = newPeerHealth(g)
 	g.readiness.g = g
-	g.divergence = &divergence{g: g, reported: map[reportKey]fsm.Hash{}, lastMarkAt: time.Now()}
+	g.divergence = &divergence{g: g, reported: map[reportKey]machine.Hash{}, lastMarkAt: time.Now()}
 
 	if err := g.openFiles(); err != nil {
 		return nil, err
@@ -307,11 +308,11 @@ func (g *Group) raftConfig() *raft.Config {
 // stateMachine returns the replica as Raft sees it. installer prepares the log for an arriving snapshot, and g.applier
 // notices an Apply that hangs.
 func (g *Group) stateMachine() raft.BatchingFSM {
-	machine := raft.BatchingFSM(installer{g.replica, g.logs})
+	applier := raft.BatchingFSM(installer{g.replica, g.logs})
 	if g.cfg.Simulation.Machine != nil {
-		machine = g.cfg.Simulation.Machine(machine)
+		applier = g.cfg.Simulation.Machine(applier)
 	}
-	g.applier.BatchingFSM = machine
+	g.applier.BatchingFSM = applier
 	g.applier.took = g.metrics.applies
 	return &g.applier
 }
@@ -349,7 +350,7 @@ func (g *Group) startRaft(bootstrap bool) (err error) {
 	defer func() { // Raft panics on a log entry that it cannot read
 		if p := recover(); p != nil {
 			err = nodeerr.Exitf(nodeerr.ExitStorage, "the log cannot be read: %v", p)
-			if panicErr, ok := p.(error); ok && (errors.Is(panicErr, fsm.ErrDamaged) || errors.Is(panicErr, raft.ErrLogNotFound)) {
+			if panicErr, ok := p.(error); ok && (errors.Is(panicErr, machine.ErrDamaged) || errors.Is(panicErr, raft.ErrLogNotFound)) {
 				err = nodeerr.Exitf(nodeerr.ExitUnknownEntry, "a log entry is damaged or missing: %s", remedy.ResetSteps(g.id))
 			}
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"todod/fsm"
+	"todod/fsm/machine"
 	"todod/server/datadir"
 	"todod/server/nodeerr"
 	"todod/server/raft/peer/calls"
@@ -86,7 +87,7 @@ func (h Hooks) SnapshotsSent(to string) []time.Time {
 
 // Duplicate lets a test deliver one command several times. It gives the command the next number of this follower's
 // client session. Each call of forward sends a copy to the leader, and done marks the number as finished.
-func (h Hooks) Duplicate(ctx context.Context, cmd fsm.Command, list string) (forward func() (fsm.Result, error), done func(), err error) {
+func (h Hooks) Duplicate(ctx context.Context, cmd machine.Command, list string) (forward func() (fsm.Result, error), done func(), err error) {
 	g := h.g
 	if cmd.Session, cmd.Number, err = g.session.await(ctx, g.openSession); err != nil {
 		return nil, nil, err

@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"todod/fsm"
+	"todod/fsm/machine"
 	"todod/server/internal/tick"
 	"todod/server/nodeerr"
 	"todod/server/raft/pipeline"
@@ -170,13 +171,13 @@ func (l *Leadership) Processes() []pipeline.Process { return l.registry.Processe
 func (l *Leadership) HasProcess(list string) bool { return l.registry.Alive(list) }
 
 // propose is Propose for a command of version 1.
-func (l *Leadership) propose(ctx context.Context, typ fsm.Type, payload []byte) (fsm.Result, error) {
-	return l.Propose(ctx, fsm.Command{Type: typ, Version: 1, Payload: payload})
+func (l *Leadership) propose(ctx context.Context, typ machine.Type, payload []byte) (fsm.Result, error) {
+	return l.Propose(ctx, machine.Command{Type: typ, Version: 1, Payload: payload})
 }
 
 // Propose proposes a command of the leader itself and waits for the result. Unlike a client's write, the command goes
 // straight to the proposer, and has no session that would detect a duplicate.
-func (l *Leadership) Propose(ctx context.Context, cmd fsm.Command) (fsm.Result, error) {
+func (l *Leadership) Propose(ctx context.Context, cmd machine.Command) (fsm.Result, error) {
 	if err := l.g.checkVersion(&cmd); err != nil { // every member must be able to apply the command
 		return fsm.Result{}, err
 	}
@@ -198,7 +199,7 @@ func (l *Leadership) proposeMarks() {
 	due := func() time.Duration { return time.Until(l.g.divergence.lastMark().Add(l.g.cfg.MarkInterval)) }
 	for tick.Wait(l.ctx, max(due(), time.Second)) {
 		if due() <= 0 { // lastMark lags a moment behind a proposal
-			_, _ = l.propose(l.ctx, fsm.TypeMark, nil) // the loop retries
+			_, _ = l.propose(l.ctx, machine.TypeMark, nil) // the loop retries
 		}
 	}
 }

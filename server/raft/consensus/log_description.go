@@ -7,6 +7,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"todod/fsm"
+	"todod/fsm/machine"
 	"todod/fsm/todo"
 )
 
@@ -54,15 +55,15 @@ type LogEntry struct {
 }
 
 // clusterCommandNames names the types of command that the cluster proposes for itself. The API has these names.
-var clusterCommandNames = map[fsm.Type]string{
-	fsm.TypeTerm:    "term",
-	fsm.TypeSession: "session",
-	fsm.TypeMember:  "member",
-	fsm.TypeVersion: "version",
-	fsm.TypeSecret:  "secret",
-	fsm.TypeMark:    "mark",
-	fsm.TypeSweep:   "sweep",
-	fsm.TypePurge:   "purge",
+var clusterCommandNames = map[machine.Type]string{
+	fsm.TypeTerm:     "term",
+	fsm.TypeSession:  "session",
+	fsm.TypeMember:   "member",
+	fsm.TypeVersion:  "version",
+	fsm.TypeSecret:   "secret",
+	machine.TypeMark: "mark",
+	fsm.TypeSweep:    "sweep",
+	fsm.TypePurge:    "purge",
 }
 
 // DescribeLog describes up to limit entries that begin at the index from, or the last ones if from is 0. It returns fewer
@@ -124,7 +125,7 @@ func describeEntry(entry *raft.Log) LogEntry {
 		desc.Voters = idsOf(voters(raft.DecodeConfiguration(entry.Data)))
 		slices.Sort(desc.Voters)
 	case raft.LogCommand:
-		if _, commands, err := fsm.DecodeLogEntry(entry.Data); err == nil {
+		if _, commands, err := machine.DecodeLogEntry(entry.Data); err == nil {
 			desc.Kind = EntryCommands
 			desc.Operations, desc.OtherCommands = countOperations(commands)
 			desc.ClusterCommands = countClusterCommands(commands)
@@ -134,7 +135,7 @@ func describeEntry(entry *raft.Log) LogEntry {
 }
 
 // countClusterCommands counts the commands that clusterCommandNames has, by name.
-func countClusterCommands(commands []fsm.Command) map[string]int {
+func countClusterCommands(commands []machine.Command) map[string]int {
 	counts := map[string]int{}
 	for _, c := range commands {
 		if name, found := clusterCommandNames[c.Type]; found {
@@ -146,7 +147,7 @@ func countClusterCommands(commands []fsm.Command) map[string]int {
 
 // countOperations counts the operations on to-dos by kind. others counts the commands of any other type, and those
 // that cannot be decoded.
-func countOperations(commands []fsm.Command) (operations map[todo.Kind]int, others int) {
+func countOperations(commands []machine.Command) (operations map[todo.Kind]int, others int) {
 	operations = map[todo.Kind]int{}
 	for _, c := range commands {
 		var decoded todo.Command

@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"todod/fsm"
+	"todod/fsm/machine"
 	"todod/fsm/todo"
 	"todod/server/datadir"
 	"todod/server/dial"
@@ -109,7 +110,7 @@ func (l *Leadership) changeCluster(ctx context.Context, change clusterChange) er
 	case change.Transfer != nil:
 		return l.transferAndConfirm(ctx, *change.Transfer)
 	case change.Token != nil:
-		res, err := l.Propose(ctx, fsm.Command{Type: fsm.TypeToken, Version: 1, Principal: change.Principal, Payload: change.Token.Encode()})
+		res, err := l.Propose(ctx, machine.Command{Type: fsm.TypeToken, Version: 1, Principal: change.Principal, Payload: change.Token.Encode()})
 		if err == nil && res.Code != todo.OK {
 			err = memberError(res.Code, "")
 		}
@@ -271,7 +272,7 @@ func (l *Leadership) checkMove(ctx context.Context, req joining.Request) error {
 
 // recordMember stores a node in the replicated state.
 func (l *Leadership) recordMember(ctx context.Context, m fsm.Member) error {
-	cmd := fsm.Command{Type: fsm.TypeMember, Version: 1, Principal: principalOf(ctx), Payload: m.Encode()}
+	cmd := machine.Command{Type: fsm.TypeMember, Version: 1, Principal: principalOf(ctx), Payload: m.Encode()}
 	res, err := l.Propose(ctx, cmd)
 	if err == nil && res.Code != 0 {
 		err = memberError(res.Code, m.ID)

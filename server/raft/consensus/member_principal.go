@@ -4,7 +4,7 @@ import "context"
 
 type principalKey struct{}
 
-// WithPrincipal returns a context whose changes of the members and join tokens are made by a principal, as in fsm.Command.
+// WithPrincipal returns a context whose changes of the members and join tokens are made by a principal, as in machine.Command.
 func WithPrincipal(ctx context.Context, principal string) context.Context {
 	return context.WithValue(ctx, principalKey{}, principal)
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"todod/fsm"
+	"todod/fsm/machine"
 	"todod/server/internal/tick"
 	"todod/server/nodeerr"
 	"todod/server/raft/joining"
@@ -16,7 +17,7 @@ import (
 const raisedVersion = "raised the cluster version, so older versions of todod can no longer join"
 
 // checkVersion refuses a command that some member could not apply, and stamps any other with the cluster's version.
-func (g *Group) checkVersion(c *fsm.Command) error {
+func (g *Group) checkVersion(c *machine.Command) error {
 	g.replica.Stamp(c)
 	if err := g.replica.CanPropose(c); err != nil {
 		return nodeerr.Refuse(nodeerr.Version, "%v: run a newer todod on every node of the cluster first, without --hold-version", err)

@@ -6,6 +6,7 @@ import (
 	"errors"
 
 	"todod/fsm"
+	"todod/fsm/machine"
 	"todod/server/internal/tick"
 	"todod/server/nodeerr"
 	"todod/server/raft/pipeline"
@@ -18,7 +19,7 @@ const maxTries = 2
 // Write makes the cluster apply a command once, and returns the result when a majority has it on disk. A follower forwards it.
 // The commands of one list pass that list's process in order; list is "" for none. ops is the number of operations, which bounds
 // a forwarded batch. The error has an accurate Outcome.
-func (g *Group) Write(ctx context.Context, cmd fsm.Command, list string, ops int) (fsm.Result, error) {
+func (g *Group) Write(ctx context.Context, cmd machine.Command, list string, ops int) (fsm.Result, error) {
 	ctx, cancel := g.withRequestTimeout(ctx)
 	defer cancel()
 	if err := cmp.Or(g.disk.checkStalled(), g.cfg.RefuseWrites()); err != nil {
@@ -37,7 +38,7 @@ type write struct {
 	g              *Group
 	list           string
 	ops            int
-	cmd            fsm.Command
+	cmd            machine.Command
 	mayHaveArrived bool // an earlier attempt may have arrived
 }
 
@@ -58,12 +59,12 @@ func (w *write) run(ctx context.Context) (fsm.Result, error) {
 			return res, w.withOutcome(err)
 		}
 
-		if closed.code == fsm.SessionClosed {
+		if closed.code == machine.SessionClosed {
 			w.g.session.end(session)
 		}
 		// A new session would not recognize a duplicate. A closed number may have been applied, and its result
 		// forgotten.
-		mayBeApplied := w.mayHaveArrived || closed.code == fsm.NumberClosed
+		mayBeApplied := w.mayHaveArrived || closed.code == machine.NumberClosed
 		if mayBeApplied || !tick.Wait(ctx, roundPause) {
 			return fsm.Result{}, nodeerr.New(nodeerr.Timeout, nodeerr.Unknown, "the node's session was closed before the outcome was known")
 		}
@@ -146,7 +147,7 @@ func (l *Leadership) Accept(c *pipeline.Request) {
 }
 
 // admit stamps a command with the cluster's version. It returns an error if the leader cannot take the command now.
-func (l *Leadership) admit(cmd *fsm.Command) error {
+func (l *Leadership) admit(cmd *machine.Command) error {
 	g := l.g
 	if err := g.checkVersion(cmd); err != nil {
 		return err

@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"todod/fsm"
+	"todod/fsm/machine"
 	"todod/server/nodeerr"
 	"todod/server/raft/pipeline"
 )
@@ -60,7 +61,7 @@ func TestLeaderErrors(t *testing.T) {
 			t.Fatal(err)
 		}
 		leadership.proposer.Submit(&pipeline.Request{
-			Cmd:     fsm.Command{Payload: make([]byte, pipeline.MaxWaitingBytes)},
+			Cmd:     machine.Command{Payload: make([]byte, pipeline.MaxWaitingBytes)},
 			Expires: time.Now().Add(-time.Second), // so it is never proposed
 			Done:    func(fsm.Result, error) {},
 		})

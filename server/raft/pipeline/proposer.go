@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"todod/fsm"
+	"todod/fsm/machine"
 	"todod/server/nodeerr"
 )
 
@@ -177,7 +178,7 @@ func (p *Proposer) propose(batch []*Request) {
 		return
 	}
 
-	cmds := make([]*fsm.Command, len(live))
+	cmds := make([]*machine.Command, len(live))
 	for i, req := range live {
 		cmds[i] = &req.Cmd
 	}
@@ -185,7 +186,7 @@ func (p *Proposer) propose(batch []*Request) {
 	p.metrics.Commands.Add(float64(len(live)))
 
 	began := time.Now()
-	entry := fsm.EncodeLogEntry(fsm.EntryHeader{Term: p.term, Time: stamp}, cmds)
+	entry := machine.EncodeLogEntry(machine.EntryHeader{Term: p.term, Time: stamp}, cmds)
 	size := float64(len(entry))
 	future := p.raft.Apply(entry, proposeTimeout)
 	p.done.Go(func() {
@@ -222,7 +223,7 @@ func answer(batch []*Request, future raft.ApplyFuture) {
 	if err == nil {
 		if results, ok := future.Response().([]fsm.Result); ok && len(results) == len(batch) {
 			for i, req := range batch {
-				if results[i].Code == fsm.StaleTerm { // logged in another term, and so not applied
+				if results[i].Code == machine.StaleTerm { // logged in another term, and so not applied
 					req.Fail(notLeader())
 				} else {
 					req.Done(results[i], nil)

@@ -12,13 +12,14 @@ import (
 	"github.com/hashicorp/raft"
 
 	"todod/fsm"
+	"todod/fsm/machine"
 	"todod/server/nodeerr"
 )
 
 // fakeLog replaces Raft below a proposer. Entries block until the test releases them.
 type fakeLog struct {
 	mu       sync.Mutex
-	entries  [][]fsm.Command
+	entries  [][]machine.Command
 	sizes    []int
 	outcomes chan error // one for each entry: its outcome
 }
@@ -31,7 +32,7 @@ type fakeFuture struct {
 }
 
 func (l *fakeLog) Apply(data []byte, _ time.Duration) raft.ApplyFuture {
-	_, cmds, err := fsm.DecodeLogEntry(data)
+	_, cmds, err := machine.DecodeLogEntry(data)
 	if err != nil {
 		panic(err)
 	}
@@ -75,7 +76,7 @@ func withProposer(t *testing.T, f func(p *testProposer)) {
 // p.results[id], and a second answer panics. If set is not nil, it adjusts the request first.
 func (p *testProposer) submit(id string, size int, set func(*Request)) *Request {
 	// The idempotency key carries the ID, so that a test can find the command in the log.
-	req := &Request{Cmd: fsm.Command{Type: fsm.TypeTodo, Version: 1, Key: id, Payload: make([]byte, size)}}
+	req := &Request{Cmd: machine.Command{Type: fsm.TypeTodo, Version: 1, Key: id, Payload: make([]byte, size)}}
 	p.done.Add(1) // the end of the test waits until each command is answered
 	req.Done = func(_ fsm.Result, err error) {
 		p.mu.Lock()

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"todod/fsm"
+	"todod/fsm/machine"
 	"todod/server/nodeerr"
 )
 
@@ -48,7 +49,7 @@ func (r *testRegistry) take(c *Request) {
 
 // put sends a command with an ID to the process of a list.
 func (r *testRegistry) put(list, id string) error {
-	return r.Send(&Request{List: list, Cmd: fsm.Command{Key: id}, Done: func(_ fsm.Result, err error) {
+	return r.Send(&Request{List: list, Cmd: machine.Command{Key: id}, Done: func(_ fsm.Result, err error) {
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		r.failed = append(r.failed, err)

@@ -9,11 +9,12 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"todod/fsm"
+	"todod/fsm/machine"
 )
 
 // Request is a command on its way to the log.
 type Request struct {
-	Cmd     fsm.Command
+	Cmd     machine.Command
 	List    string    // the list whose process it passes; "" for several operations, or for no list
 	Ops     int       // number of operations, each answered with an entry
 	Expires time.Time // it is not proposed after this; optional

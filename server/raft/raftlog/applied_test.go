@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"todod/fsm"
+	"todod/fsm/machine"
 	"todod/server/datadir"
 )
 
@@ -20,7 +21,7 @@ func writeReplica(t *testing.T, dir, cluster string, index uint64) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	emptyEntry := fsm.EncodeLogEntry(fsm.EntryHeader{Time: 1, Term: 1}, nil)
+	emptyEntry := machine.EncodeLogEntry(machine.EntryHeader{Time: 1, Term: 1}, nil)
 	r.Apply(&raft.Log{Index: index, Term: 1, Type: raft.LogCommand, Data: emptyEntry})
 	if err := r.Close(); err != nil {
 		t.Fatal(err)
@@ -72,7 +73,7 @@ func TestTornEntryThatWasAppliedIsDamage(t *testing.T) {
 			// Each way of opening gives the same verdict, also at a second start.
 			var wantErr error
 			if damaged {
-				wantErr = fsm.ErrDamaged
+				wantErr = machine.ErrDamaged
 			}
 			start := func(dir string) (*Log, error) { return Open(dir, Options{NoSync: true}) }
 			for i, open := range []func(string) (*Log, error){OpenReadOnly, start, start} {

@@ -13,8 +13,8 @@ import (
 	bolt "go.etcd.io/bbolt"
 	berrors "go.etcd.io/bbolt/errors"
 
-	"todod/fsm"
 	"todod/fsm/boltfile"
+	"todod/fsm/machine"
 	"todod/server/internal/badblock"
 )
 
@@ -22,7 +22,7 @@ import (
 const lockTimeout = time.Second
 
 // check reads all pages of a hard state that is not in use, and returns the ID of its last transaction. It fails with
-// fsm.ErrDamaged. A missing or an empty file is a new log.
+// machine.ErrDamaged. A missing or an empty file is a new log.
 //
 // bolt does not validate pages. When it opens a file for writing, it walks them in a separate goroutine, where a damaged page
 // causes a fatal panic. Both meta pages must be valid, or bolt would silently roll back the newest transaction, perhaps a vote. A
@@ -38,7 +38,7 @@ func check(path string) (txID uint64, err error) {
 	case !info.Mode().IsRegular():
 		return 0, errors.New("it is not a file")
 	case info.Size() < 2*4096:
-		return 0, fmt.Errorf("its meta pages are missing: %w", fsm.ErrDamaged)
+		return 0, fmt.Errorf("its meta pages are missing: %w", machine.ErrDamaged)
 	}
 
 	if err := readThrough(path); err != nil { // bolt would report a bad block as a wrong page
@@ -60,7 +60,7 @@ func check(path string) (txID uint64, err error) {
 		errors.Is(err, berrors.ErrChecksum) ||
 		errors.Is(err, berrors.ErrVersionMismatch) ||
 		errors.Is(err, errPages) {
-		return 0, fmt.Errorf("%w: %w", err, fsm.ErrDamaged)
+		return 0, fmt.Errorf("%w: %w", err, machine.ErrDamaged)
 	}
 	return txID, err
 }
@@ -73,7 +73,7 @@ func missingOrEmpty(info os.FileInfo, err error) bool {
 	return info.Size() == 0
 }
 
-// checkPages reads raft.db page by page, without bolt. It fails with fsm.ErrDamaged if a page is invalid, or if a row
+// checkPages reads raft.db page by page, without bolt. It fails with machine.ErrDamaged if a page is invalid, or if a row
 // does not belong to the hard state.
 func checkPages(path string, size int64) error {
 	f, err := os.Open(path)
@@ -83,15 +83,15 @@ func checkPages(path string, size int64) error {
 	defer f.Close()
 	metaPagesValid, err := boltfile.Walk(f, size, 0, func(bucket string, row []byte, keySize int) error {
 		if bucket != "conf" || !slices.Contains(allKeys, string(row[:keySize])) {
-			return fmt.Errorf("it holds a row that is not part of a hard state: %w", fsm.ErrDamaged)
+			return fmt.Errorf("it holds a row that is not part of a hard state: %w", machine.ErrDamaged)
 		}
 		return nil
 	})
 	switch {
 	case errors.Is(err, boltfile.ErrDamaged), errors.Is(err, io.EOF): // EOF: the file is truncated
-		return fmt.Errorf("%v: %w", err, fsm.ErrDamaged)
+		return fmt.Errorf("%v: %w", err, machine.ErrDamaged)
 	case err == nil && !metaPagesValid:
-		return fmt.Errorf("a meta page is wrong: %w", fsm.ErrDamaged)
+		return fmt.Errorf("a meta page is wrong: %w", machine.ErrDamaged)
 	}
 	return err
 }

@@ -12,7 +12,7 @@ import (
 
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 
-	"todod/fsm"
+	"todod/fsm/machine"
 	"todod/server/raft/raftlog/segment"
 )
 
@@ -45,13 +45,13 @@ func seal(key, value []byte) []byte {
 	return binary.BigEndian.AppendUint32(sealed, crc32.Update(crc32.Checksum(key, castagnoli), castagnoli, value))
 }
 
-// unseal verifies and strips the checksum. It fails with fsm.ErrDamaged.
+// unseal verifies and strips the checksum. It fails with machine.ErrDamaged.
 func unseal(key, sealed []byte) ([]byte, error) {
 	end := len(sealed) - crc32.Size
 	holdsTerm := bytes.Equal(key, termKey) || bytes.Equal(key, voteTermKey)
 	wrongSize := holdsTerm && end != 8
 	if end < 0 || wrongSize || !bytes.Equal(sealed, seal(key, sealed[:end])) {
-		return nil, fmt.Errorf("%s has a wrong checksum: %w", key, fsm.ErrDamaged)
+		return nil, fmt.Errorf("%s has a wrong checksum: %w", key, machine.ErrDamaged)
 	}
 	return sealed[:end], nil
 }

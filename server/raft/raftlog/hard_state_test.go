@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"todod/deploy/testseed"
-	"todod/fsm"
+	"todod/fsm/machine"
 	"todod/server/nodeerr"
 )
 
@@ -77,7 +77,7 @@ func TestFlippedBitInHardState(t *testing.T) {
 		mustDo(t, os.WriteFile(path, b, 0o600))
 		l, err := OpenReadOnly(dir)
 		if err != nil {
-			if !errors.Is(err, fsm.ErrDamaged) {
+			if !errors.Is(err, machine.ErrDamaged) {
 				t.Fatalf("bit %#x of byte %d: %v", bit, at, err)
 			}
 			refused++
@@ -137,7 +137,7 @@ func TestFlippedBitInHardState(t *testing.T) {
 		flip(at+len(voteTermKey)+3, 1)
 	}
 	_, err = Open(dir, Options{NoSync: true})
-	if !errors.Is(err, fsm.ErrDamaged) || Exit(err).Code != nodeerr.ExitUnknownEntry {
+	if !errors.Is(err, machine.ErrDamaged) || Exit(err).Code != nodeerr.ExitUnknownEntry {
 		t.Errorf("opened with %v", err)
 	}
 }
@@ -149,7 +149,7 @@ func TestUnsealRefuses(t *testing.T) {
 		string(seal(voteKey, []byte("12345678"))),
 		string(seal(termKey, []byte("123456789"))),
 	} {
-		if _, err := unseal(termKey, []byte(sealed)); !errors.Is(err, fsm.ErrDamaged) {
+		if _, err := unseal(termKey, []byte(sealed)); !errors.Is(err, machine.ErrDamaged) {
 			t.Errorf("a term of %q: %v", sealed, err)
 		}
 	}

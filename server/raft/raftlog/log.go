@@ -22,6 +22,7 @@ import (
 	berrors "go.etcd.io/bbolt/errors"
 
 	"todod/fsm"
+	"todod/fsm/machine"
 	"todod/server/datadir"
 	"todod/server/internal/remedy"
 	"todod/server/nodeerr"
@@ -84,7 +85,7 @@ func (o Options) withDefaults() Options {
 	return o
 }
 
-// Open opens the log in a node's data folder and checks all of it. A damaged log fails with fsm.ErrDamaged. A log with a bad
+// Open opens the log in a node's data folder and checks all of it. A damaged log fails with machine.ErrDamaged. A log with a bad
 // block fails with EIO, and stays unchanged.
 func Open(dir string, opt Options) (*Log, error) {
 	if err := checkReadable(filepath.Join(dir, datadir.LogFolder)); err != nil {
@@ -244,7 +245,7 @@ func (l *Log) StoreLogs(logs []*raft.Log) error {
 	return err
 }
 
-// GetLog reads an entry. It fails with raft.ErrLogNotFound, or with fsm.ErrDamaged if the checksum is wrong.
+// GetLog reads an entry. It fails with raft.ErrLogNotFound, or with machine.ErrDamaged if the checksum is wrong.
 func (l *Log) GetLog(index uint64, log *raft.Log) error {
 	if l.entries == nil {
 		return raft.ErrLogNotFound
@@ -287,7 +288,7 @@ func (l *Log) DeleteRange(first, last uint64) error {
 
 // ClearStale deletes entries that an installed snapshot made obsolete, in case the process exited before Raft deleted them. index
 // and term identify the snapshot's last entry. A log that holds this entry is kept. A log that ends before it, or has another
-// term at that index, is cleared. If it ends before it and no snapshot explains that, ClearStale fails with fsm.ErrDamaged.
+// term at that index, is cleared. If it ends before it and no snapshot explains that, ClearStale fails with machine.ErrDamaged.
 func (l *Log) ClearStale(index, term uint64) error {
 	first, err1 := l.FirstIndex()
 	last, err2 := l.LastIndex()
@@ -391,7 +392,7 @@ func (l *Log) Tail(index, term uint64, visit func(*raft.Log) error) error {
 	for i := index + 1; i <= last; i++ {
 		var entry raft.Log
 		if err := l.GetLog(i, &entry); errors.Is(err, raft.ErrLogNotFound) {
-			return fmt.Errorf("log entry %d is missing: %w", i, fsm.ErrDamaged)
+			return fmt.Errorf("log entry %d is missing: %w", i, machine.ErrDamaged)
 		} else if err != nil {
 			return err
 		}
@@ -417,7 +418,7 @@ func Exit(err error) *nodeerr.Exit {
 	switch {
 	case errors.Is(err, segment.ErrForeign):
 		return foreignExit()
-	case errors.Is(err, fsm.ErrDamaged):
+	case errors.Is(err, machine.ErrDamaged):
 		return nodeerr.Exitf(nodeerr.ExitUnknownEntry, "the log is damaged: %s (%v)", remedy.ResetAdvice, nodeerr.Cause(err))
 	case errors.Is(err, berrors.ErrTimeout):
 		return nodeerr.Exitf(nodeerr.ExitFailed, "another process uses the log: stop it, or give another --id or --data")

@@ -13,6 +13,7 @@ import (
 
 	"todod/deploy/testseed"
 	"todod/fsm"
+	"todod/fsm/machine"
 	"todod/server/datadir"
 )
 
@@ -107,7 +108,7 @@ func TestDamagedPages(t *testing.T) {
 
 			l, err := OpenReadOnly(dir)
 			if err != nil {
-				if !errors.Is(err, fsm.ErrDamaged) {
+				if !errors.Is(err, machine.ErrDamaged) {
 					t.Errorf("%s at %d: %v", name, at, err)
 				}
 				refused++
@@ -143,7 +144,7 @@ func TestEndOfLog(t *testing.T) {
 		}
 
 		l, err := Open(dir, Options{NoSync: true})
-		if clean != errors.Is(err, fsm.ErrDamaged) {
+		if clean != errors.Is(err, machine.ErrDamaged) {
 			t.Errorf("clean stop %v: got %v, want ErrDamaged only after a clean stop", clean, err)
 		}
 		if err == nil {

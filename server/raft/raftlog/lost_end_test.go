@@ -10,7 +10,7 @@ import (
 
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 
-	"todod/fsm"
+	"todod/fsm/machine"
 	"todod/server/datadir"
 )
 
@@ -57,7 +57,7 @@ func TestLostEndIsDamage(t *testing.T) {
 			for start := range 3 {
 				l, err := Open(dir, Options{NoSync: true})
 				if damaged {
-					if !errors.Is(err, fsm.ErrDamaged) {
+					if !errors.Is(err, machine.ErrDamaged) {
 						t.Fatalf("start %d: %v", start, err)
 					}
 					continue

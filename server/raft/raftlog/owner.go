@@ -8,7 +8,7 @@ import (
 
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 
-	"todod/fsm"
+	"todod/fsm/machine"
 	"todod/server/internal/remedy"
 	"todod/server/nodeerr"
 	"todod/server/raft/raftlog/segment"
@@ -32,7 +32,7 @@ func (l *Log) owner() (o owner, err error) {
 	var b []byte
 	err = catchBoltPanic(func() (err error) { b, err = l.bolt.Get(ownerKey); return err })
 	if err == nil && json.Unmarshal(b, &o) != nil {
-		err = fmt.Errorf("the owner of the log: %w", fsm.ErrDamaged)
+		err = fmt.Errorf("the owner of the log: %w", machine.ErrDamaged)
 	}
 	return o, err
 }

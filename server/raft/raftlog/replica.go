@@ -9,7 +9,7 @@ func (l *Log) ExpectReplica() error {
 	return l.write("write the log", l.entries.Detach)
 }
 
-// checkEnd fails with fsm.ErrDamaged if the log has lost entries of its replica, whose last entry is index.
+// checkEnd fails with machine.ErrDamaged if the log has lost entries of its replica, whose last entry is index.
 func (l *Log) checkEnd(index uint64) error {
 	if l.entries == nil {
 		return nil

@@ -11,7 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 
-	"todod/fsm"
+	"todod/fsm/machine"
 	"todod/server/datadir"
 	"todod/server/raft/raftlog/raftlogtest"
 )
@@ -42,7 +42,7 @@ func wantVerdict(t *testing.T, what, dir string, applied uint64, damaged bool) {
 	t.Helper()
 	var wantErr error
 	if damaged {
-		wantErr = fsm.ErrDamaged
+		wantErr = machine.ErrDamaged
 	}
 
 	for start := range 2 {

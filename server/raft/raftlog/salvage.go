@@ -9,7 +9,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"todod/fsm"
+	"todod/fsm/machine"
 	"todod/server/datadir"
 	"todod/server/internal/badblock"
 	"todod/server/raft/raftlog/segment"
@@ -62,7 +62,7 @@ func Salvage(dir, folder, group string, index, term uint64) (r Remains, err erro
 // the way it sets r.Term, and gives opt the transaction count of raft.db and the log's end, as far as they can be read.
 func (r *Remains) check(dir string, want owner, appliedIndex uint64, opt *segment.Options) (damage, err error) {
 	if missingOrEmpty(os.Stat(filepath.Join(dir, datadir.HardStateFile))) {
-		return fmt.Errorf("raft.db is missing or empty: %w", fsm.ErrDamaged), nil
+		return fmt.Errorf("raft.db is missing or empty: %w", machine.ErrDamaged), nil
 	}
 
 	const readOnly = true
@@ -74,7 +74,7 @@ func (r *Remains) check(dir string, want owner, appliedIndex uint64, opt *segmen
 	if got, err := l.owner(); err == nil && got.Version > version {
 		return nil, l.Claim(want.Folder, want.Group, false) // fails, and names the newer format
 	} else if err != nil || got != want {
-		return fmt.Errorf("the owner in raft.db: %w", fsm.ErrDamaged), nil
+		return fmt.Errorf("the owner in raft.db: %w", machine.ErrDamaged), nil
 	}
 
 	r.Term = l.Term.Load()
@@ -97,7 +97,7 @@ func (r *Remains) check(dir string, want owner, appliedIndex uint64, opt *segmen
 
 // splitDamage returns an error as the first result if it means damage, and else as the second.
 func splitDamage(err error) (damage, other error) {
-	if errors.Is(err, fsm.ErrDamaged) || errors.Is(err, segment.ErrForeign) || badblock.Is(err) {
+	if errors.Is(err, machine.ErrDamaged) || errors.Is(err, segment.ErrForeign) || badblock.Is(err) {
 		return err, nil
 	}
 	return nil, err

@@ -14,6 +14,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"todod/fsm"
+	"todod/fsm/machine"
 )
 
 // The keys of the browser in RFC 8291, section 5.
@@ -52,9 +53,9 @@ func newPusher(t *testing.T) *pusher {
 }
 
 // apply applies a command to the replica.
-func (p *pusher) apply(cmd fsm.Command) {
+func (p *pusher) apply(cmd machine.Command) {
 	p.index++
-	p.replica.Apply(&raft.Log{Index: p.index, Term: 1, Data: fsm.EncodeLogEntry(fsm.EntryHeader{Time: 1}, []*fsm.Command{&cmd})})
+	p.replica.Apply(&raft.Log{Index: p.index, Term: 1, Data: machine.EncodeLogEntry(machine.EntryHeader{Time: 1}, []*machine.Command{&cmd})})
 }
 
 // send pushes a message to the browser, through the service at an address.

@@ -11,7 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"todod/deploy/testseed"
-	"todod/fsm"
+	"todod/fsm/machine"
 )
 
 // copyLog copies the segments and the manifest to a new folder, and returns that folder.
@@ -79,7 +79,7 @@ func TestLargeWriteIsAllocated(t *testing.T) {
 	_ = l.Close()
 	_ = open(t, dir, Options{Stamp: 1}).Close()
 	truncate(t, newestSegment(t, dir), at)
-	if _, err := tryOpen(dir, Options{Stamp: 2}); at < testSize || !errors.Is(err, fsm.ErrDamaged) {
+	if _, err := tryOpen(dir, Options{Stamp: 2}); at < testSize || !errors.Is(err, machine.ErrDamaged) {
 		t.Errorf("cut at %d: %v", at, err)
 	}
 }

@@ -6,7 +6,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"todod/fsm"
+	"todod/fsm/machine"
 )
 
 // maxAge limits how long a segment is written to, and how long it is kept after that. So an entry leaves the disk within a day,
@@ -18,7 +18,7 @@ func timeOf(e *raft.Log) int64 {
 	if e.Type != raft.LogCommand {
 		return 0
 	}
-	return fsm.LogEntryTime(e.Data)
+	return machine.LogEntryTime(e.Data)
 }
 
 // exceedsMaxAge reports whether two times are known and more than maxAge apart. The time of a cluster can go back.

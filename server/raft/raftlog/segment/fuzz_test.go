@@ -10,7 +10,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"todod/fsm"
+	"todod/fsm/machine"
 )
 
 // smallLog is a log of three segments after a crash.
@@ -142,7 +142,7 @@ func FuzzManifest(f *testing.F) {
 		missing := m.stamp == 1 && m.newestNumber > uint64(segments)
 		var wantErr error
 		if missing {
-			wantErr = fsm.ErrDamaged
+			wantErr = machine.ErrDamaged
 		}
 		if !errors.Is(err, wantErr) {
 			t.Fatalf("opening with the manifest %+v gave %v, want ErrDamaged only if it names a missing segment", m, err)

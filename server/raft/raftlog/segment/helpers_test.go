@@ -11,13 +11,14 @@ import (
 	"github.com/hashicorp/raft"
 
 	"todod/fsm"
+	"todod/fsm/machine"
 )
 
 // commands returns entries as a leader makes them, each with its own checksum and the time at.
 func commands(first, n uint64, at time.Duration) (logs []*raft.Log) {
 	for _, e := range entries(first, n, 1) {
-		header := fsm.EntryHeader{Term: 1, Time: 1e12 + at.Milliseconds()}
-		e.Data = fsm.EncodeLogEntry(header, []*fsm.Command{{Type: fsm.TypeTodo, Payload: e.Data}})
+		header := machine.EntryHeader{Term: 1, Time: 1e12 + at.Milliseconds()}
+		e.Data = machine.EncodeLogEntry(header, []*machine.Command{{Type: fsm.TypeTodo, Payload: e.Data}})
 		logs = append(logs, e)
 	}
 	return logs

@@ -29,7 +29,7 @@ var ErrForeign = errors.New("the log belongs to another node")
 // Options configure Open.
 type Options struct {
 	Owner    string // identifies the writer, at most 400 bytes; "" accepts any
-	Create   bool   // create a missing log instead of failing with fsm.ErrDamaged
+	Create   bool   // create a missing log instead of failing with machine.ErrDamaged
 	ReadOnly bool   // change nothing; writing fails
 	NoSync   bool   // do not wait for the disk
 	End      *End   // the end of the log at a clean stop; nil after a crash
@@ -230,7 +230,7 @@ func (l *Log) StoreLogs(entries []*raft.Log) error {
 	return nil
 }
 
-// GetLog reads one entry. It fails with raft.ErrLogNotFound if the log does not hold it, and with fsm.ErrDamaged if it is
+// GetLog reads one entry. It fails with raft.ErrLogNotFound if the log does not hold it, and with machine.ErrDamaged if it is
 // corrupt.
 func (l *Log) GetLog(index uint64, entry *raft.Log) error {
 	l.mu.RLock()

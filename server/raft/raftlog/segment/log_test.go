@@ -17,6 +17,7 @@ import (
 	"todod/deploy/need"
 	"todod/deploy/testseed"
 	"todod/fsm"
+	"todod/fsm/machine"
 )
 
 // A long random sequence of writes, truncations, clean stops and crashes leaves the log that a plain slice would hold. Only
@@ -163,7 +164,7 @@ func TestFlippedBit(t *testing.T) {
 				_ = l.Close()
 				writeFile(t, path, bad) // Open has changed the file
 				missed++
-			case !errors.Is(err, fsm.ErrDamaged) && !errors.Is(err, ErrForeign):
+			case !errors.Is(err, machine.ErrDamaged) && !errors.Is(err, ErrForeign):
 				t.Fatalf("the flipped bit at %d: %v", at, err)
 			}
 		}
@@ -182,14 +183,14 @@ func TestOpenRefuses(t *testing.T) {
 		change func(t *testing.T, dir string, files []string)
 		want   error
 	}{
-		{"a missing segment", func(t *testing.T, _ string, files []string) { remove(t, files[1]) }, fsm.ErrDamaged},
-		{"a segment cut short", func(t *testing.T, _ string, files []string) { truncate(t, files[1], 1000) }, fsm.ErrDamaged},
-		{"an empty segment", func(t *testing.T, _ string, files []string) { truncate(t, files[1], 0) }, fsm.ErrDamaged},
+		{"a missing segment", func(t *testing.T, _ string, files []string) { remove(t, files[1]) }, machine.ErrDamaged},
+		{"a segment cut short", func(t *testing.T, _ string, files []string) { truncate(t, files[1], 1000) }, machine.ErrDamaged},
+		{"an empty segment", func(t *testing.T, _ string, files []string) { truncate(t, files[1], 0) }, machine.ErrDamaged},
 		{"two segments exchanged", func(t *testing.T, _ string, files []string) {
 			a, b := readFile(t, files[1]), readFile(t, files[2])
 			writeFile(t, files[1], b)
 			writeFile(t, files[2], a)
-		}, fsm.ErrDamaged},
+		}, machine.ErrDamaged},
 		{"the log of another node", func(t *testing.T, dir string, files []string) {
 			other := t.TempDir()
 			l, err := Open(other, Options{Owner: "n2", Create: true, NoSync: true})
@@ -224,7 +225,7 @@ func TestOpenRefuses(t *testing.T) {
 	}
 
 	// Without the option Create, a missing log is damage too.
-	if _, err := Open(t.TempDir(), Options{Owner: "n1"}); !errors.Is(err, fsm.ErrDamaged) {
+	if _, err := Open(t.TempDir(), Options{Owner: "n1"}); !errors.Is(err, machine.ErrDamaged) {
 		t.Errorf("an empty folder: %v", err)
 	}
 }
@@ -354,7 +355,7 @@ func FuzzOpen(f *testing.F) {
 		writeFile(t, filepath.Join(dir, fmt.Sprintf("%016d%s", 1, suffix)), append(s.header("n1"), content...))
 		l, err := tryOpen(dir, Options{})
 		if err != nil {
-			if !errors.Is(err, fsm.ErrDamaged) {
+			if !errors.Is(err, machine.ErrDamaged) {
 				t.Fatalf("the error is %v, want ErrDamaged", err)
 			}
 			return

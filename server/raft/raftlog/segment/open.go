@@ -11,14 +11,14 @@ import (
 	"strconv"
 	"strings"
 
-	"todod/fsm"
+	"todod/fsm/machine"
 )
 
 // Open opens the log in a folder and checks every entry. Unless Options.ReadOnly is set, all entries are durable afterwards, and
 // the caller must have made one transaction in raft.db since Options.Stamp.
 //
 // A power failure may tear the last write. Open drops a torn write if nothing follows it, it was not applied and Options.End is nil.
-// It fails with fsm.ErrDamaged for any other corruption, and with ErrForeign for another owner's log.
+// It fails with machine.ErrDamaged for any other corruption, and with ErrForeign for another owner's log.
 func Open(dir string, opt Options) (*Log, error) {
 	if opt.Size == 0 {
 		opt.Size = defaultSize
@@ -45,7 +45,7 @@ func (l *Log) open() error {
 		return err
 	}
 	if len(numbers) == 0 && !l.opt.Create {
-		return fmt.Errorf("the log holds no segment: %w", fsm.ErrDamaged)
+		return fmt.Errorf("the log holds no segment: %w", machine.ErrDamaged)
 	}
 
 	saved, err := readManifest(l.dir)
@@ -69,7 +69,7 @@ func (l *Log) open() error {
 
 	l.newestNumber = numbers[len(numbers)-1]
 	if l.newestNumber < saved.newestNumber {
-		return fmt.Errorf("%s is missing: %w", fileName(saved.newestNumber), fsm.ErrDamaged)
+		return fmt.Errorf("%s is missing: %w", fileName(saved.newestNumber), machine.ErrDamaged)
 	}
 	if l.newestNumber > saved.newestNumber {
 		saved.cutOffset = 0 // a later segment still exists, so no truncation of the file had begun
@@ -87,7 +87,7 @@ func (l *Log) open() error {
 	l.first = l.segments[0].first
 
 	if end := l.End(); l.opt.End != nil && *l.opt.End != end {
-		return fmt.Errorf("the log ends at entry %d, and ended at %d when the node stopped: %w", end.Index, l.opt.End.Index, fsm.ErrDamaged)
+		return fmt.Errorf("the log ends at entry %d, and ended at %d when the node stopped: %w", end.Index, l.opt.End.Index, machine.ErrDamaged)
 	}
 	if l.opt.ReadOnly {
 		return nil
@@ -171,7 +171,7 @@ func (l *Log) load(i int, m manifest) (tail, error) {
 
 	if i > 0 {
 		if previous := l.segments[i-1]; previous.nextIndex() != s.first || previous.sumBefore(len(previous.records)) != s.prevSum {
-			return tail{}, fmt.Errorf("log entry %d: %w", previous.nextIndex(), fsm.ErrDamaged)
+			return tail{}, fmt.Errorf("log entry %d: %w", previous.nextIndex(), machine.ErrDamaged)
 		}
 	}
 
@@ -186,7 +186,7 @@ func (l *Log) load(i int, m manifest) (tail, error) {
 	short := length < s.size
 	leftByOldRelease := m.newestNumber == 0 && (len(rest) == 0 || length == defaultSize)
 	if short && !leftByOldRelease {
-		return tail{}, fmt.Errorf("%s has only %d of its %d bytes: %w", filepath.Base(s.path), length, s.size, fsm.ErrDamaged)
+		return tail{}, fmt.Errorf("%s has only %d of its %d bytes: %w", filepath.Base(s.path), length, s.size, machine.ErrDamaged)
 	}
 
 	switch {
@@ -196,15 +196,15 @@ func (l *Log) load(i int, m manifest) (tail, error) {
 		return tail{lastWrite: lastWrite, needsCut: short}, nil
 	case l.opt.End != nil || !isTorn(rest, end, s.salt) || writeFollows(rest, s.salt, s.nextIndex()):
 		// Only a crash explains an invalid record, and only in the last write.
-		return tail{}, fmt.Errorf("log entry %d: %w", s.nextIndex(), fsm.ErrDamaged)
+		return tail{}, fmt.Errorf("log entry %d: %w", s.nextIndex(), machine.ErrDamaged)
 	}
 
 	// The last write is torn. It is dropped, unless it is known to have been durable.
 	if m.attached && s.nextIndex() == 0 { // the manifest says that a write had finished, yet no entry is left
-		return tail{}, fmt.Errorf("the first entry of the log is incomplete: %w", fsm.ErrDamaged)
+		return tail{}, fmt.Errorf("the first entry of the log is incomplete: %w", machine.ErrDamaged)
 	}
 	if index := tornIndex(rest, s.salt, s.nextIndex()); index != 0 && l.opt.Applied != nil && index <= l.opt.Applied.Index() {
-		return tail{}, fmt.Errorf("log entry %d was applied, but is incomplete: %w", index, fsm.ErrDamaged)
+		return tail{}, fmt.Errorf("log entry %d was applied, but is incomplete: %w", index, machine.ErrDamaged)
 	}
 
 	l.dropped = len(bytes.TrimRight(rest, "\x00"))

@@ -3,7 +3,7 @@ package segment
 import (
 	"fmt"
 
-	"todod/fsm"
+	"todod/fsm/machine"
 )
 
 // An entry is durable before it is applied. So a log that ends before its replica has lost entries, even if only zeros follow its
@@ -20,12 +20,12 @@ func (l *Log) Detach() error {
 	return l.setAttached(false)
 }
 
-// CheckEnd fails with fsm.ErrDamaged if the log is attached and ends before applied, the last entry of its replica.
+// CheckEnd fails with machine.ErrDamaged if the log is attached and ends before applied, the last entry of its replica.
 func (l *Log) CheckEnd(applied uint64) error {
 	l.writing.Lock()
 	defer l.writing.Unlock()
 	if end := l.End().Index; l.manifest.lostEnd(end, applied) {
-		return fmt.Errorf("the log has lost its end: it has no entry after %d, and the replica is at %d: %w", end, applied, fsm.ErrDamaged)
+		return fmt.Errorf("the log has lost its end: it has no entry after %d, and the replica is at %d: %w", end, applied, machine.ErrDamaged)
 	}
 	return nil
 }

@@ -8,7 +8,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"todod/fsm"
+	"todod/fsm/machine"
 	"todod/server/internal/badblock"
 )
 
@@ -144,7 +144,7 @@ func intactEntry(b []byte, salt, prevSum uint32) *raft.Log {
 		return nil
 	}
 	e.Data = b[recordSize:size:size]
-	if _, _, err := fsm.DecodeLogEntry(e.Data); len(e.Data) > 0 && errors.Is(err, fsm.ErrDamaged) {
+	if _, _, err := machine.DecodeLogEntry(e.Data); len(e.Data) > 0 && errors.Is(err, machine.ErrDamaged) {
 		return nil
 	}
 	return e

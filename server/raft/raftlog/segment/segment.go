@@ -13,7 +13,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"todod/fsm"
+	"todod/fsm/machine"
 )
 
 // A segment file begins with a header of headerSize bytes:
@@ -145,7 +145,7 @@ func openSegment(path, owner string, readOnly bool) (*segment, error) {
 	s, storedOwner, ok := parseHeader(b)
 	switch {
 	case !ok:
-		err = fmt.Errorf("the header of %s: %w", filepath.Base(path), fsm.ErrDamaged)
+		err = fmt.Errorf("the header of %s: %w", filepath.Base(path), machine.ErrDamaged)
 	case owner != "" && storedOwner != owner:
 		err = ErrForeign
 	default:
@@ -310,7 +310,7 @@ func (s *segment) read(i int, l *raft.Log) error {
 		return err
 	}
 	if _, _, ok := parseRecord(b, s.salt, s.sumBefore(i), s.first+uint64(i), l); !ok {
-		return fmt.Errorf("log entry %d: %w", s.first+uint64(i), fsm.ErrDamaged)
+		return fmt.Errorf("log entry %d: %w", s.first+uint64(i), machine.ErrDamaged)
 	}
 	return nil
 }
