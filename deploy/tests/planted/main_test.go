@@ -121,7 +121,7 @@ func TestStalePatchError(t *testing.T) {
 	if err := dir.copy("../../.."); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.WriteFile(filepath.Join(dir.dir, "fsm/apply.go"), []byte("package fsm\n"), 0o644); err != nil {
+	if err := os.WriteFile(filepath.Join(dir.dir, "fsm/machine/apply.go"), []byte("package machine\n"), 0o644); err != nil {
 		t.Fatal(err)
 	}
 	if err := dir.apply("clock_in_apply"); err == nil || !strings.Contains(err.Error(), "no longer fits the tree: make it again") {
