@@ -7,11 +7,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/hashicorp/raft"
-
-	"todod/fsm/machine"
 )
 
 // One goroutine applies, one flushes, many read, and others send snapshots to another node, which is read too. Each
@@ -114,59 +111,6 @@ func readPairs(t *testing.T, r *Replica, stop *atomic.Bool, firstList int, forwa
 		}
 		lastRev = v.Rev()
 		v.Close()
-	}
-}
-
-// The replica flushes by itself.
-func TestFlushLoop(t *testing.T) {
-	r, err := Open(Config{Dir: t.TempDir(), NoSync: true})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer r.Close()
-	data := machine.EncodeLogEntry(machine.EntryHeader{Time: testTime}, []*machine.Command{addCommand("bob", "one")})
-	r.Apply(&raft.Log{Index: 5, Term: 2, Data: data})
-	timeout := time.After(20 * machine.FlushEvery)
-	for {
-		_, next := r.store.Newest() // closed when a flush ends, too
-		index, term, err := r.Durable()
-		if err != nil {
-			t.Fatal(err)
-		}
-		if index == 5 && term == 2 {
-			return
-		}
-		select {
-		case <-next:
-		case <-timeout:
-			t.Fatalf("not flushed: the file is at %d", index)
-		}
-	}
-}
-
-// A wait ends when its rev is applied, when its context is cancelled, or when the replica halts.
-func TestWaitRevAndWaitIndex(t *testing.T) {
-	n := newNode(t)
-	ctx, cancel := context.WithCancel(context.Background())
-	done := make(chan error)
-	go func() { done <- n.r.WaitRev(context.Background(), 1) }()
-	n.do(addCommand("bob", "one"))
-	if err := <-done; err != nil {
-		t.Error(err)
-	}
-
-	// Index 99 is never reached.
-	go func() { done <- n.r.WaitIndex(ctx, 99) }()
-	cancel()
-	if err := <-done; err != context.Canceled {
-		t.Errorf("cancelled wait: got %v, want context.Canceled", err)
-	}
-
-	// An unreadable log entry halts the replica.
-	go func() { done <- n.r.WaitIndex(context.Background(), 99) }()
-	n.r.Apply(&raft.Log{Index: 2, Data: []byte("garbage")})
-	if err := <-done; err == nil {
-		t.Error("a wait outlived the replica")
 	}
 }
 

@@ -16,6 +16,11 @@ var (
 	metaKey    = []byte("\x00meta")
 )
 
+// crcSize is the size of the checksum that ends a row or a log entry.
+const crcSize = 4
+
+var castagnoli = crc32.MakeTable(crc32.Castagnoli)
+
 // rowVersion is the format version of a stored row.
 const rowVersion = 1
 
