@@ -36,8 +36,8 @@ const (
 	// a shorter one costs CPU. Reads and event streams do not wait for it; see catchUpTo and commitPoll.
 	commitTimeout = 75 * time.Millisecond
 	// trailingLogs entries stay in the log after a snapshot, so that a node that was away for a moment needs no
-	// snapshot. Long entries are bounded by trailingBytes, down to minTrailingLogs entries. See fsm/machine/snapshot.go for why
-	// not 0.
+	// snapshot. Long entries are bounded by trailingBytes, down to minTrailingLogs entries.
+	// See fsm/machine/snapshot.go for why not 0.
 	trailingLogs    = 1024
 	trailingBytes   = 16 << 20
 	minTrailingLogs = 16
