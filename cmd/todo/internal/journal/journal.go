@@ -14,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"todod/cmd/internal/cli"
 	"todod/httpapi/api"
 )
 
@@ -263,15 +264,7 @@ func (j Journal) update(change func([]Step) []Step) error {
 	}
 	defer lock.Close()
 	all := change(j.Steps())
-	content, err := json.Marshal(newest(all))
-	if err != nil {
-		return err
-	}
-	tmp := j.File + ".new"
-	if err := os.WriteFile(tmp, content, 0o600); err != nil {
-		return err
-	}
-	return os.Rename(tmp, j.File)
+	return cli.SaveFile(j.File, func(w io.Writer) error { return json.NewEncoder(w).Encode(newest(all)) })
 }
 
 // newest returns the first maxSteps heartbeats and the first maxSteps other steps, in their order.
