@@ -17,7 +17,7 @@ func NodeFlags(cmd *cobra.Command, line string) string {
 	flags := ""
 	for _, name := range acceptedFlags(cmd.Root(), line) {
 		if value := repeatedValue(cmd, name); value != "" {
-			flags += " --" + name + " " + Safe(ShellWord(value))
+			flags += " --" + name + " " + Safe(EscapeWord(value))
 		}
 	}
 	return flags
@@ -120,5 +120,5 @@ func SetFolderSocket(cmd *cobra.Command, path string) {
 
 var shellSpecial = regexp.MustCompile(`[^\pL\pN_./:,+@=-]`)
 
-// ShellWord escapes a word for a shell. It uses backslashes, because an advised line stands in quotes.
-func ShellWord(word string) string { return shellSpecial.ReplaceAllString(word, `\$0`) }
+// EscapeWord escapes a word for a shell. It uses backslashes, because an advised line stands in quotes.
+func EscapeWord(word string) string { return shellSpecial.ReplaceAllString(word, `\$0`) }
