@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"todod/cmd/internal/cli"
+	"todod/cmd/todod/internal/operator"
 )
 
 // parsedCommand returns the command of a line, with its flags set. Words such as TODOD_ID=n2 may begin the line.
@@ -107,7 +108,7 @@ func TestOnlyAFolderWithASocketGivesItToHints(t *testing.T) {
 	} {
 		t.Setenv("TODOD_SOCKET", c.socketVariable)
 		cmd := parsedCommand(t, "reset", "--data", c.data)
-		useFolderSocketInHints(cmd, c.data, "n3")
+		operator.UseFolderSocketInHints(cmd, c.data, "n3")
 		if got := cli.NodeFlags(cmd, "todod join TOKEN"); got != c.want {
 			t.Errorf("after a reset in %s, join gets %q, want %q", c.data, got, c.want)
 		}

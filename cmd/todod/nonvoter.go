@@ -63,7 +63,6 @@ gets its vote when it has returned and caught up. Promotion needs a leader: afte
 }
 
 const (
-	twoVoters = "With two voters, the loss of either machine stops all writes."
 	// joinedAsSecondVoter is short, because most clusters have two voters only until the next join.
 	joinedAsSecondVoter = "With two voters, the loss of either machine stops all writes: a third node settles that, " +
 		"or see 'todod join --help'."
@@ -90,9 +89,9 @@ func plannedVoters(c api.Cluster) (n int) {
 // twoVotersAdvice returns the warning for a cluster with two voters, and the way to a third.
 func twoVotersAdvice(cmd *cobra.Command, c api.Cluster) string {
 	if i := slices.IndexFunc(c.Members, func(m api.Member) bool { return m.NonVoter }); i >= 0 {
-		return twoVoters + cli.Hintf(cmd, " 'todod promote %s' makes a third.", cli.Safe(c.Members[i].ID))
+		return operator.TwoVoters + cli.Hintf(cmd, " 'todod promote %s' makes a third.", cli.Safe(c.Members[i].ID))
 	}
-	return twoVoters + " Add a third."
+	return operator.TwoVoters + " Add a third."
 }
 
 // warnIfTwoVotersRemain warns a person at a terminal if c has two voters without the removed member.

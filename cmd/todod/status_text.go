@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"todod/cmd/internal/cli"
+	"todod/cmd/todod/internal/operator"
 	"todod/cmd/todod/internal/setup"
 	"todod/httpapi/api"
 )
@@ -130,7 +131,7 @@ func (v *view) facts(c api.Cluster) string {
 		fmt.Fprintf(out, "https   %s\n", cli.Safe(cli.CloseAdvice(v.cmd, certificateText(&cert))))
 	}
 	if files := c.Attachments; files != nil && files.UsedBytes > 0 {
-		fmt.Fprintf(out, "files   %s of %s for attachments\n", bytesText(files.UsedBytes), bytesText(files.LimitBytes))
+		fmt.Fprintf(out, "files   %s of %s for attachments\n", operator.BytesText(files.UsedBytes), operator.BytesText(files.LimitBytes))
 	}
 
 	for _, line := range upkeepLines(c) {
@@ -249,5 +250,5 @@ func diskOf(m api.Member) string {
 	if m.Disk == "" {
 		return "?"
 	}
-	return fmt.Sprintf("%s, %s free", m.Disk, bytesText(m.DiskFree))
+	return fmt.Sprintf("%s, %s free", m.Disk, operator.BytesText(m.DiskFree))
 }

@@ -2,10 +2,8 @@ package main
 
 import (
 	"bytes"
-	"math"
 	"strings"
 	"testing"
-	"testing/fstest"
 
 	"todod/cmd/internal/clitest"
 	"todod/deploy/need"
@@ -29,69 +27,6 @@ func TestBenchUsage(t *testing.T) {
 		if code := run(t.Context(), append([]string{"bench"}, args...), strings.NewReader(""), &out, &out, func(string) string { return "" }); code != 2 {
 			t.Errorf("%v: exit code %d, %s", args, code, &out)
 		}
-	}
-}
-
-func TestSizes(t *testing.T) {
-	for text, want := range map[string]int64{"0": 0, "512": 512, "512B": 512, "64MiB": 64 << 20, "1.5KiB": 1536, "2GiB": 2 << 30} {
-		if got, err := parseBytes(text); err != nil || got != want {
-			t.Errorf("parseBytes(%q) = %d, %v; want %d", text, got, err, want)
-		}
-	}
-	for _, text := range []string{"", "-1", "MiB", "64MB", "64 MiB", "NaN", "Inf", "9e30", "9000000TiB"} {
-		if got, err := parseBytes(text); err == nil {
-			t.Errorf("parseBytes(%q) = %d, want an error", text, got)
-		}
-	}
-	for n, want := range map[int64]string{0: "0B", 1023: "1023B", 1536: "1.5KiB", 64 << 20: "64MiB", 5 << 40: "5TiB"} {
-		if got := bytesText(n); got != want {
-			t.Errorf("%d is written as %q, want %q", n, got, want)
-		}
-	}
-}
-
-func TestReserveFlag(t *testing.T) {
-	for text, want := range map[string]int64{"0": -1, "64MiB": 64 << 20} {
-		var to int64
-		if err := (reserveFlag{&to}).Set(text); err != nil || to != want {
-			t.Errorf("the reserve %s gave %d, %v; want %d", text, to, err, want)
-		}
-	}
-	var to int64
-	if (reserveFlag{&to}).Set("much") == nil {
-		t.Error("an invalid size was accepted")
-	}
-}
-
-func TestContainerMemory(t *testing.T) {
-	file := func(text string) *fstest.MapFile { return &fstest.MapFile{Data: []byte(text)} }
-	for _, c := range []struct {
-		name string
-		root fstest.MapFS
-		want int64
-	}{
-		{"a container", fstest.MapFS{"proc/self/cgroup": file("0::/\n"), "sys/fs/cgroup/memory.max": file("134217728\n")}, 128 << 20},
-		{"a service in a slice with less", fstest.MapFS{"proc/self/cgroup": file("1:name=systemd:/\n0::/system.slice/todod.service\n"),
-			"sys/fs/cgroup/system.slice/todod.service/memory.max": file("max\n"), "sys/fs/cgroup/system.slice/memory.max": file("1000\n")}, 1000},
-		{"no limit", fstest.MapFS{"proc/self/cgroup": file("0::/\n"), "sys/fs/cgroup/memory.max": file("max\n")}, math.MaxInt64},
-		{"no control groups", fstest.MapFS{}, math.MaxInt64},
-	} {
-		if got := containerMemory(c.root); got != c.want {
-			t.Errorf("%s: %d, want %d", c.name, got, c.want)
-		}
-	}
-}
-
-func TestHeapLimit(t *testing.T) {
-	for _, c := range []struct{ used, limit int64 }{
-		{0, 192}, {25, 192}, {96, 192}, {97, 224}, {112, 224}, {113, 256}, {1000, 2016},
-	} {
-		if got := heapLimit(c.used<<20) >> 20; got != c.limit {
-			t.Errorf("%d MB in use: a limit of %d MB, want %d", c.used, got, c.limit)
-		}
-	}
-	if u := liveBytes(); u < 1<<16 || u > 4<<30 {
-		t.Errorf("this process uses %d bytes", u)
 	}
 }
 

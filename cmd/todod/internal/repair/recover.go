@@ -1,4 +1,4 @@
-package main
+package repair
 
 import (
 	"cmp"
@@ -32,9 +32,9 @@ type recoverFlags struct {
 	conn       cli.Connection
 }
 
-// recoverCommand returns 'todod recover', which works on the folder of a stopped node. It shows the folder (--show),
+// RecoverCommand returns 'todod recover', which works on the folder of a stopped node. It shows the folder (--show),
 // prepares it to join a recovered cluster (--join), or makes it a new cluster of one.
-func recoverCommand() *cobra.Command {
+func RecoverCommand() *cobra.Command {
 	var f recoverFlags
 	cmd := &cobra.Command{
 		Use: "recover", Short: "rebuild a cluster that lost the majority of its nodes",
@@ -84,8 +84,8 @@ The same steps upgrade a cluster whose data folders have format 0.`,
 		if err := f.conn.Check(); err != nil {
 			return err
 		}
-		f.data = findData(f.data, packageData)
-		useFolderSocketInHints(cmd, f.data, f.id)
+		f.data = findData(f.data, operator.PackageData)
+		operator.UseFolderSocketInHints(cmd, f.data, f.id)
 		joinGiven := cli.Given(fs.Lookup("join"))
 		switch {
 		case f.show && joinGiven:
@@ -221,7 +221,7 @@ func (t *folderJSON) lastWriteText() string {
 func (f *recoverFlags) inspect(cmd *cobra.Command) error {
 	s, err := offline.Inspect(f.data, f.id)
 	if err != nil {
-		return withExitCode(err)
+		return operator.WithExitCode(err)
 	}
 	t := folderJSONOf(s)
 	if f.conn.JSON() {
@@ -240,7 +240,7 @@ func (f *recoverFlags) createCluster(cmd *cobra.Command) error {
 
 	folder, err := offline.Inspect(f.data, f.id)
 	if err != nil {
-		return withExitCode(err)
+		return operator.WithExitCode(err)
 	}
 	if !folder.Interrupted() { // an interrupted recovery was already confirmed
 		if err := checkNoLeader(cmd.Context(), folder); err != nil {
@@ -259,7 +259,7 @@ func (f *recoverFlags) createCluster(cmd *cobra.Command) error {
 	recovery := &offline.Recovery{AcceptLoss: f.acceptLoss}
 	recovered, err := recovery.Do(f.data, f.id, nil)
 	if err != nil {
-		return withExitCode(err)
+		return operator.WithExitCode(err)
 	}
 
 	if folder.Lost.From != 0 { // a range of log entries is lost
@@ -304,7 +304,7 @@ func (f *recoverFlags) confirm(cmd *cobra.Command, folder *offline.Info) error {
 
 // rejoin moves the old files aside, so that the node joins the new cluster when it starts.
 func (f *recoverFlags) rejoin(cmd *cobra.Command) error {
-	targets, err := joinTargets(f.join)
+	targets, err := operator.JoinTargets(f.join)
 	if err != nil {
 		return err
 	}
@@ -312,7 +312,7 @@ func (f *recoverFlags) rejoin(cmd *cobra.Command) error {
 
 	folder, err := offline.Inspect(f.data, f.id)
 	if err != nil {
-		return withExitCode(err)
+		return operator.WithExitCode(err)
 	}
 	// An interrupted recovery has passed this check already.
 	if !folder.Interrupted() {
@@ -326,13 +326,13 @@ func (f *recoverFlags) rejoin(cmd *cobra.Command) error {
 	}
 	recovered, err := (&offline.Recovery{NonVoter: f.nonVoter}).Do(f.data, f.id, targets)
 	if err != nil {
-		return withExitCode(err)
+		return operator.WithExitCode(err)
 	}
 
 	// The old cluster had two members. As two voters, the loss of either would stop writes.
 	if !f.nonVoter && len(folder.Servers) == 2 && !f.conn.JSON() {
 		fmt.Fprintln(cmd.ErrOrStderr(),
-			twoVoters+" If two are all you have, run this command again with --non-voter before you start the node.")
+			operator.TwoVoters+" If two are all you have, run this command again with --non-voter before you start the node.")
 	}
 	if recovered.Aside == "" { // no files were moved
 		return f.printResult(cmd, recovered, "%s joins the cluster of %s when you start it", recovered.ID, addrs[0])

@@ -1,4 +1,5 @@
-package main
+// Package serve has the command that runs a node: its flags, ports, signals and log.
+package serve
 
 import (
 	"cmp"
@@ -19,6 +20,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"todod/cmd/internal/cli"
+	"todod/cmd/todod/internal/operator"
 	"todod/cmd/todod/internal/setup"
 	"todod/httpapi"
 	"todod/httpapi/https"
@@ -32,7 +34,8 @@ const (
 	drainTimeout    = 10 * time.Second
 )
 
-func serveCommand() *cobra.Command { return serveWith(new(serveFlags)) }
+// Command returns 'todod serve'.
+func Command() *cobra.Command { return serveWith(new(serveFlags)) }
 
 // serveWith returns todod serve, which keeps its flags in f.
 func serveWith(f *serveFlags) *cobra.Command {
@@ -74,7 +77,7 @@ refused, 74 the disk failed, stalled or is full, 78 a log entry is damaged or of
 		cli.KeepExitCode(cmd)
 		out := newLogWriter(cli.Raw(cmd.ErrOrStderr()))
 		defer out.flush()
-		useFolderSocketInHints(cmd, f.cfg.Data, f.cfg.ID)
+		operator.UseFolderSocketInHints(cmd, f.cfg.Data, f.cfg.ID)
 		addAdvice := exitAdvice(cmd)
 		log, err := f.logger(out, addAdvice)
 		if err != nil {
@@ -83,7 +86,7 @@ refused, 74 the disk failed, stalled or is full, 78 a log entry is damaged or of
 		warnOfUnknownVariables(log, cmd.Root(), os.Environ())
 		f.warnOfUnusedFlags(log, cmd)
 		if err := f.saved.Read(cmd, f.cfg.Data, f.cfg.ID); err != nil {
-			return withExitCode(err)
+			return operator.WithExitCode(err)
 		}
 		if err := f.check(); err != nil {
 			return err
@@ -143,7 +146,7 @@ func serve(ctx context.Context, f *serveFlags, log *slog.Logger, terminal bool) 
 	}
 	node, err := server.Open(cfg)
 	if err != nil {
-		return withExitCode(err)
+		return operator.WithExitCode(err)
 	}
 	ports.node.Store(node)
 	if err := ports.openSocket(f, node.ID(), log); err != nil {
@@ -176,7 +179,7 @@ func serve(ctx context.Context, f *serveFlags, log *slog.Logger, terminal bool) 
 	case finish := <-addresses.Restarts(): // finish does the work that needs a closed node
 		log.Info("starting again with other addresses")
 		if err := stop(node, web); err != nil {
-			return withExitCode(err)
+			return operator.WithExitCode(err)
 		}
 		return cmp.Or(finish(), errRestart)
 	case sig := <-stopping:
@@ -189,7 +192,7 @@ func serve(ctx context.Context, f *serveFlags, log *slog.Logger, terminal bool) 
 	select {
 	case err := <-done:
 		log.Info("stopped")
-		return withExitCode(err)
+		return operator.WithExitCode(err)
 	case <-stopping:
 		return errors.New("stopped at once by a second signal")
 	}
@@ -216,7 +219,7 @@ func (f *serveFlags) nodeConfig(ports *ports, log *slog.Logger, reg *prometheus.
 	cfg.Logger = log
 	cfg.Metrics = reg
 	cfg.Insecure = f.insecure
-	cfg.Now = machineClock
+	cfg.Now = MachineClock
 	cfg.Certificates = ports.certificates.Problem
 	cfg.CertificateMissing = ports.certificates.Missing
 	cfg.HasDNSCommand = f.dnsCommand != ""
@@ -244,7 +247,7 @@ func cleanUpAfterExit(node *server.Node, web *http.Server, log *slog.Logger) err
 		log.Info("left the cluster")
 		return nil
 	}
-	return withExitCode(end)
+	return operator.WithExitCode(end)
 }
 
 func drain(web *http.Server) {
@@ -253,15 +256,6 @@ func drain(web *http.Server) {
 	if web.Shutdown(ctx) != nil {
 		_ = web.Close() // clients retry unfinished requests
 	}
-}
-
-// withExitCode converts a nodeerr.Exit to a cli.Error with the same exit code.
-func withExitCode(err error) error {
-	var exit *nodeerr.Exit
-	if errors.As(err, &exit) {
-		return &cli.Error{Code: exit.Code, Err: exit}
-	}
-	return err
 }
 
 // serveProfiles serves Go's profiles on a separate loopback address.

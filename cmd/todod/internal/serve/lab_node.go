@@ -1,4 +1,4 @@
-package main
+package serve
 
 import (
 	"cmp"
@@ -13,9 +13,9 @@ import (
 	"todod/server/dial"
 )
 
-// labNodeCommand returns the hidden variant of 'todod serve' that the Raft lab runs. The lab sends orders, such as to
+// LabNodeCommand returns the hidden variant of 'todod serve' that the Raft lab runs. The lab sends orders, such as to
 // cut the network, through standard input. The node exits when that input ends.
-func labNodeCommand() *cobra.Command {
+func LabNodeCommand() *cobra.Command {
 	var f serveFlags
 	var cut bool
 	cmd := serveWith(&f)

@@ -1,6 +1,6 @@
 //go:build !chaos
 
-package main
+package serve
 
 import (
 	"time"
@@ -8,8 +8,8 @@ import (
 	"todod/server"
 )
 
-// machineClock returns the wall clock of this machine. A build for deploy/chaos can shift it.
-func machineClock() time.Time { return time.Now() }
+// MachineClock returns the wall clock of this machine. A build for deploy/chaos can shift it.
+func MachineClock() time.Time { return time.Now() }
 
 // chaosHooks does nothing, except in a build for deploy/chaos.
 func chaosHooks(*server.Config) error { return nil }

@@ -1,4 +1,4 @@
-package main
+package serve
 
 import (
 	"cmp"
@@ -11,9 +11,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"todod/cmd/internal/cli"
+	"todod/cmd/todod/internal/operator"
 	"todod/cmd/todod/internal/setup"
 	"todod/httpapi"
-	"todod/httpapi/api"
 	"todod/server"
 	"todod/server/datadir"
 	"todod/server/dial"
@@ -156,7 +156,7 @@ func (f *serveFlags) check() error {
 		return err
 	}
 	var err error
-	if cfg.Join, err = joinTargets(cfg.Join); err != nil {
+	if cfg.Join, err = operator.JoinTargets(cfg.Join); err != nil {
 		return err
 	}
 
@@ -215,24 +215,6 @@ func (f *serveFlags) readSecret() error {
 		return cli.UsageError("--secret-file %s: %w", f.secretFile, err)
 	}
 	return nil
-}
-
-// joinTargets validates --join, which is either one join token or member addresses in the format of --server.
-func joinTargets(given []string) ([]string, error) {
-	if len(given) == 0 {
-		return nil, nil
-	}
-	if len(given) == 1 && jointoken.Is(given[0]) {
-		if _, err := jointoken.Parse(given[0]); err != nil {
-			return nil, cli.UsageError("--join: %w", err)
-		}
-		return given, nil
-	}
-	client, err := api.NewClient(given, api.Options{})
-	if err != nil {
-		return nil, cli.UsageError("--join: %w", err)
-	}
-	return client.Addrs(), nil
 }
 
 // checkAddrs returns the first error among the flags that hold a network address. Optional flags may be empty.

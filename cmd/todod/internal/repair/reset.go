@@ -1,9 +1,7 @@
-package main
+package repair
 
 import (
 	"fmt"
-	"os"
-	"path/filepath"
 
 	"github.com/spf13/cobra"
 
@@ -16,45 +14,6 @@ import (
 	"todod/server/raft/joining"
 	"todod/server/raft/joining/jointoken"
 )
-
-// packageData is where the service unit keeps the node's folder.
-const packageData = "/var/lib/todod"
-
-// addFolderFlags adds the flags that name the folder of a stopped node. Pass data to findData.
-func addFolderFlags(cmd *cobra.Command, data, id *string) {
-	cmd.Flags().StringVar(data, "data", "", "the node's files are in `DIR`/ID (default ./data, or "+packageData+" if only that has a node)")
-	cmd.Flags().StringVar(id, "id", "", "the node's `NAME` (default the only node in --data)")
-}
-
-// findData returns the value of --data. Its default is ./data, unless that has no node and the service's folder exists.
-func findData(given, service string) string {
-	if given != "" {
-		return given
-	}
-	nodes, _ := filepath.Glob("data/*/" + datadir.LockFile) // the pattern is valid
-	copies, _ := filepath.Glob("data/*/" + datadir.StateFile)
-	if _, err := os.Lstat(service); err == nil && len(nodes)+len(copies) == 0 {
-		return service
-	}
-	return "./data"
-}
-
-// useFolderSocketInHints records the admin socket in the folder that --data and --id name, so that the commands which cmd
-// suggests get a --socket flag. The service and a container keep their sockets elsewhere, and need no flag.
-func useFolderSocketInHints(cmd *cobra.Command, data, id string) {
-	folderGiven := cmd.Flags().Changed("data") || cmd.Flags().Changed("id")
-	if !folderGiven || filepath.Clean(data) == packageData || os.Getenv("TODOD_SOCKET") != "" {
-		return
-	}
-
-	dir := filepath.Join(data, id)
-	if id == "" {
-		dir = datadir.Find(data, "")
-	}
-	if dir != "" {
-		cli.SetFolderSocket(cmd, filepath.Join(dir, "admin.sock"))
-	}
-}
 
 const resetHelp = `reset is for a machine whose node was removed, is an old copy or has a damaged folder. It renames the node's
 folder to ID+before-reset-1 and deletes nothing. To let the node join its cluster again:
@@ -80,8 +39,8 @@ type resetFlags struct {
 	conn     cli.Connection
 }
 
-// resetCommand returns 'todod reset', which renames a stopped node's folder so that the node starts empty.
-func resetCommand() *cobra.Command {
+// ResetCommand returns 'todod reset', which renames a stopped node's folder so that the node starts empty.
+func ResetCommand() *cobra.Command {
 	var f resetFlags
 	cmd := &cobra.Command{
 		Use: "reset", Short: "move the folder of a stopped node aside, so that the machine can join again",
@@ -100,7 +59,7 @@ func resetCommand() *cobra.Command {
 		if err := f.check(cmd); err != nil {
 			return err
 		}
-		f.data = findData(f.data, packageData)
+		f.data = findData(f.data, operator.PackageData)
 		if cli.Given(fs.Lookup("join")) { // TODOD_JOIN is meant for serve
 			return f.rejoin(cmd)
 		}
@@ -134,10 +93,10 @@ func (f *resetFlags) check(cmd *cobra.Command) error {
 func (f *resetFlags) moveAside(cmd *cobra.Command) error {
 	folder, err := datadir.OpenToReset(f.data, f.id)
 	if err != nil {
-		return withExitCode(err)
+		return operator.WithExitCode(err)
 	}
 	defer folder.Close()
-	useFolderSocketInHints(cmd, f.data, folder.ID)
+	operator.UseFolderSocketInHints(cmd, f.data, folder.ID)
 
 	warning := folder.Dir + " will be moved aside, and this machine will start without its lists and without a cluster."
 	if err := f.confirm(cmd, folder, warning); err != nil {
@@ -145,7 +104,7 @@ func (f *resetFlags) moveAside(cmd *cobra.Command) error {
 	}
 	aside, err := folder.MoveAside()
 	if err != nil {
-		return withExitCode(err)
+		return operator.WithExitCode(err)
 	}
 	return operator.PrintResult(cmd, &f.conn, map[string]string{"id": folder.ID, "aside": aside},
 		"the old files are in %s: %s", aside, cli.Hint(cmd, afterReset(&folder.State)))
@@ -156,10 +115,10 @@ func (f *resetFlags) rejoin(cmd *cobra.Command) error {
 	stored, _ := offline.Inspect(f.data, f.id) // nil if the files are too damaged, or were moved aside already
 	folder, err := datadir.OpenToRejoin(f.data, f.id)
 	if err != nil {
-		return withExitCode(err)
+		return operator.WithExitCode(err)
 	}
 	defer folder.Close()
-	useFolderSocketInHints(cmd, f.data, folder.ID)
+	operator.UseFolderSocketInHints(cmd, f.data, folder.ID)
 
 	if !cmd.Flags().Changed("non-voter") {
 		f.nonVoter = wasNonVoter(&folder.State, stored)
@@ -171,7 +130,7 @@ func (f *resetFlags) rejoin(cmd *cobra.Command) error {
 	}
 	aside, err := folder.Rejoin(f.token, f.nonVoter, setup.AddressFiles)
 	if err != nil {
-		return withExitCode(err)
+		return operator.WithExitCode(err)
 	}
 
 	role := "voter"

@@ -1,6 +1,6 @@
 //go:build chaos
 
-package main
+package serve
 
 import (
 	"fmt"
@@ -39,8 +39,8 @@ func chaosHooks(cfg *server.Config) error {
 	return nil
 }
 
-// machineClock returns the wall clock of this machine, plus the duration in the file that CHAOS_CLOCK names, such as -1h.
-func machineClock() time.Time { return time.Now().Add(time.Duration(clockOffset().Load())) }
+// MachineClock returns the wall clock of this machine, plus the duration in the file that CHAOS_CLOCK names, such as -1h.
+func MachineClock() time.Time { return time.Now().Add(time.Duration(clockOffset().Load())) }
 
 // clockOffset reads that file before its first use, and then every 20 ms. A missing or half-written file changes nothing.
 var clockOffset = sync.OnceValue(func() *atomic.Int64 {

@@ -1,4 +1,4 @@
-package main
+package serve
 
 import (
 	"cmp"
@@ -192,7 +192,7 @@ func (p *ports) openSocket(f *serveFlags, id string, log *slog.Logger) error {
 	return nil
 }
 
-// wallClock is machineClock as a value.
+// wallClock is MachineClock as a value.
 type wallClock struct{}
 
-func (wallClock) Now() time.Time { return machineClock() }
+func (wallClock) Now() time.Time { return MachineClock() }
