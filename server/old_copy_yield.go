@@ -70,9 +70,9 @@ func (g *group) claimSecret() string {
 
 // explain says why the node with an ID yields, and what to do.
 func (c *acceptedClaim) explain(id string) string {
-	return fmt.Sprintf("Its data folder is from before %s joined. %s "+
-		"To keep this copy as a cluster of its own instead, leave all other nodes stopped, and restart %s.",
-		c.member, oldCopyAdvice(id, "here", c.member, c.noMajority), id)
+	return fmt.Sprintf("Its data folder is from before %s joined. "+
+		"To keep this copy as a cluster of its own, leave all other nodes stopped, and restart %s. To keep the cluster, do as follows. %s",
+		c.member, id, oldCopyAdvice(id, "here", c.member, c.noMajority))
 }
 
 // checkClaim returns an error while this node yields as an old copy.

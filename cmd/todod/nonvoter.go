@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -12,6 +11,7 @@ import (
 	"todod/cmd/internal/cli"
 	"todod/cmd/todod/internal/operator"
 	"todod/httpapi/api"
+	"todod/server/advice"
 )
 
 // promoteCommand returns 'todod promote', which makes a non-voter a voter and waits until it has its vote.
@@ -66,15 +66,18 @@ const (
 	// joinedAsSecondVoter is short, because most clusters have two voters only until the next join.
 	joinedAsSecondVoter = "With two voters, the loss of either machine stops all writes: a third node settles that, " +
 		"or see 'todod join --help'."
-	// noLeaderAdvice is what an operator can do without a leader.
-	noLeaderAdvice = "run 'todod status' on the other machines, because this node may only be cut off. " +
-		"If they have a leader, read the log of this node. " +
-		"Start the nodes that are down. " +
-		"If addresses have changed, restart one node with --join and the new address of another. " +
-		"Only if the other nodes are lost, follow the steps of 'todod recover --help'"
 	// electionPatience is how long a command waits for an election, or for a new node to learn the members.
 	electionPatience = 3 * time.Second
 )
+
+// noLeaderAdvice is what an operator can do without a leader.
+var noLeaderAdvice = advice.Steps{
+	"First run 'todod status' on the other machines, because this node may only be cut off",
+	"If they have a leader, read the log of this node",
+	"Start the nodes that are down",
+	"If addresses have changed, restart one node with --join and the new address of another",
+	"Only if the other nodes are lost, follow the steps of 'todod recover --help'",
+}
 
 // plannedVoters counts the members that have a vote or are about to get one.
 func plannedVoters(c api.Cluster) (n int) {
@@ -172,7 +175,7 @@ func requireLeader(ctx context.Context, c *api.Client) error {
 			return err
 		}
 		if time.Now().After(end) {
-			return &cli.Error{Code: cli.Retry, Err: errors.New("the members cannot change without a leader: " + noLeaderAdvice)}
+			return &cli.Error{Code: cli.Retry, Err: fmt.Errorf("the members cannot change without a leader: %s", noLeaderAdvice)}
 		}
 	}
 }

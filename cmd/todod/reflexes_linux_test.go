@@ -244,11 +244,11 @@ func (c *console) testRepairs() {
 	folder := " --data " + first.Data + " --id " + first.ID
 	c.wantEndableQuestion("recover"+folder, "to continue: ")
 	c.wantEndableQuestion("reset"+folder, "to continue: ")
-	c.run("reset --yes"+folder, 0).WantText("1. First run 'todod status' on a member. 2. ")
+	c.run("reset --yes"+folder, 0).WantText("1. First run 'todod status' on a member. ", "2. Run 'todod token --replace n1' on a member. ")
 
 	// A node that refuses its folder gives the steps of the repair.
 	damaged := c.nodes[1]
 	must(c.t, os.Remove(filepath.Join(damaged.Data, damaged.ID, "raft.db")))
 	serve := c.run(strings.Join(damaged.Command(), " ")+" --log-level error", 73)
-	serve.WantText("2. Run 'todod token --replace n2' there. 3. ")
+	serve.WantText("3. Run 'todod token --replace n2' on that member. 4. ")
 }

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -12,6 +11,7 @@ import (
 	"todod/cmd/todod/internal/operator"
 	"todod/cmd/todod/internal/setup"
 	"todod/httpapi/api"
+	"todod/server/advice"
 )
 
 // print prints the cluster as JSON, or as the table of members. The full status has a summary above the table.
@@ -87,7 +87,7 @@ func (v *view) verdict(c api.Cluster) string {
 	for _, p := range c.Problems {
 		problem := cli.Safe(p.Text + ": " + cli.CloseAdvice(v.cmd, p.Detail))
 		if isNumbered {
-			problem = cli.NumberSteps(problem)
+			problem = advice.Unfold(problem)
 		}
 		verdict += "\n" + problem
 	}
@@ -96,14 +96,14 @@ func (v *view) verdict(c api.Cluster) string {
 
 // noLeaderSteps returns the advice for a cluster whose majority is down, with a line for each step.
 func noLeaderSteps(c api.Cluster, isNumbered bool) string {
-	moved := setup.MovedAdvice(c.Address) // it ends with "Otherwise "
-	switch {
-	case !isNumbered:
-		return cmp.Or(moved, "First ") + strings.ReplaceAll(noLeaderAdvice, ". ", ".\n") + "."
-	case moved != "":
-		return strings.TrimSpace(moved) + ":\n" + cli.Numbered(cli.Sentences(noLeaderAdvice))
+	moved := setup.MovedAdvice(c.Address)
+	if moved != "" {
+		moved += "\nOtherwise:\n"
 	}
-	return cli.Numbered(cli.Sentences("First " + noLeaderAdvice))
+	if isNumbered {
+		return moved + noLeaderAdvice.List()
+	}
+	return moved + strings.Join(noLeaderAdvice, ".\n") + "."
 }
 
 // facts returns the labelled lines of status: Raft's state, the address, certificates, backups and alerts.

@@ -23,7 +23,7 @@ func ReplicaExit(err error) *nodeerr.Exit {
 		return nodeerr.Exitf(nodeerr.ExitFolderRefused, "the data folder was written by a newer todod: run that version")
 	case errors.Is(err, fsm.ErrForeign):
 		return nodeerr.Exitf(nodeerr.ExitFolderRefused,
-			"the replica (replica.db) belongs to another cluster: put the right file back, or %s", remedy.ResetAdvice)
+			"the replica (replica.db) belongs to another cluster: put the right file back, or reset the node: %s", remedy.ResetAdvice)
 	case errors.Is(err, fsm.ErrCorrupt):
 		return nodeerr.Exitf(nodeerr.ExitStorage,
 			"the replica is damaged: start the node again, and it downloads a new one from another node; if it is the only node, run 'todod recover'")

@@ -119,10 +119,10 @@ func (s *State) valid() bool {
 
 var (
 	errStateDamaged = nodeerr.Exitf(nodeerr.ExitFolderRefused,
-		"the data folder's node.json is damaged: restore it, or %s", remedy.ResetAdvice)
+		"the data folder's node.json is damaged: restore it, or reset the node: %s", remedy.ResetAdvice)
 	errStateUnreadable = nodeerr.StorageExit(syscall.EIO, "the data folder's node.json cannot be read")
 	errStateMissing    = nodeerr.Exitf(nodeerr.ExitFolderRefused,
-		"node.json is missing from the data folder: restore it, or %s", remedy.ResetAdvice)
+		"node.json is missing from the data folder: restore it, or reset the node: %s", remedy.ResetAdvice)
 )
 
 // readState reads node.json, which must name the node id.

@@ -5,6 +5,8 @@ import (
 	"os"
 	"strings"
 	"sync"
+
+	"todod/server/advice"
 )
 
 // screen writes messages to a terminal. It lays them out, and erases a line of progress before each.
@@ -24,12 +26,13 @@ func Fit(w io.Writer) io.Writer {
 	return w
 }
 
-// LayOut numbers the steps of a message and wraps it, for a terminal of width columns. A width of 0 leaves it as it is.
+// LayOut wraps a message for a terminal of width columns, and gives each of its advice.Steps a line. A width of 0 leaves
+// it as it is.
 func LayOut(message string, width int) string {
 	if width == 0 {
 		return message
 	}
-	return Wrap(NumberSteps(message), width, 0)
+	return Wrap(advice.Unfold(message), width, 0)
 }
 
 // Raw returns the writer that Fit was given. It is for a log, and for other programs.

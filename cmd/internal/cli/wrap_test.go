@@ -48,7 +48,6 @@ func FuzzWrap(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string, width int) {
 		text = SafeLines(text)
 		got := Wrap(text, width%200, 2)
-		NumberSteps(text) // it must not panic
 		if strings.Join(strings.Fields(got), " ") != strings.Join(strings.Fields(text), " ") {
 			t.Errorf("Wrap(%q, %d) = %q", text, width%200, got)
 		}

@@ -13,6 +13,7 @@ import (
 
 	"todod/fsm"
 	"todod/fsm/machine"
+	"todod/server/advice"
 	"todod/server/datadir"
 	"todod/server/datadir/nodekey"
 	"todod/server/internal/badblock"
@@ -59,11 +60,11 @@ func (s *Info) othersHaveMajority() bool {
 // lossExit returns why a recovery with a loss is refused.
 func (s *Info) lossExit() *nodeerr.Exit {
 	exit := nodeerr.AsExit(s.damage)
-	advice := "recover another node if it has them, or add --accept-loss"
+	wayOn := "recover another node if it has them, or add --accept-loss"
 	if s.Sole() {
-		advice = "add --accept-loss to continue with what is left"
+		wayOn = "add --accept-loss to continue with what is left"
 	}
-	return nodeerr.Exitf(exit.Code, "%s. A recovery loses %s: %s", exit.Reason, s.Loses(), advice)
+	return nodeerr.Exitf(exit.Code, "%s. A recovery loses %s: %s", exit.Reason, s.Loses(), wayOn)
 }
 
 // stoppedNode is the locked folder of a stopped node.
@@ -171,15 +172,20 @@ func unreadable(what string) error {
 
 // errNoReplica is the refusal to recover a sole node whose replica is lost.
 var errNoReplica = nodeerr.Exitf(nodeerr.ExitStorage, "the replica is damaged, missing or foreign, and entries are missing from the log to rebuild it. "+
-	"Without the right files, all changes since the last backup are lost: run 'todod reset', start the node, then run 'todod restore FILE'")
+	"Without the right files, all changes since the last backup are lost: %s", advice.Steps{
+	"Run 'todod reset' here",
+	"Start the node here",
+	"Run 'todod restore FILE' here",
+})
 
 // Advise improves startErr, the error with which a node refused to start. If a file is damaged and no other node can
 // replace this one, the result says how to recover. After a bad block it advises another start first. The exit code
 // stays.
 func Advise(data, id string, startErr error) error {
 	err := adviseOnDamage(data, id, startErr)
+	tokenStep := remedy.TokenStep(remedy.AnyID)
 	exit, ok := errors.AsType[*nodeerr.Exit](err)
-	if !ok || !strings.Contains(exit.Reason, remedy.ResetAdvice) {
+	if !ok || !strings.Contains(exit.Reason, tokenStep) {
 		return err
 	}
 
@@ -187,8 +193,7 @@ func Advise(data, id string, startErr error) error {
 	if dir == "" {
 		return err
 	}
-	steps := remedy.ResetSteps(filepath.Base(dir))
-	return nodeerr.Exitf(exit.Code, "%s", strings.Replace(exit.Reason, remedy.ResetAdvice, steps, 1))
+	return nodeerr.Exitf(exit.Code, "%s", strings.Replace(exit.Reason, tokenStep, remedy.TokenStep(filepath.Base(dir)), 1))
 }
 
 // adviseOnDamage returns startErr with the advice that fits the folder's damage and the size of its cluster.
@@ -213,8 +218,9 @@ func adviseOnDamage(data, id string, startErr error) error {
 	// ExitStorage stands for a damaged replica here. That needs no recovery, because the node downloads another.
 	case !info.othersHaveMajority() && exit.Code != nodeerr.ExitStorage:
 		return nodeerr.Exitf(exit.Code, "%v, and the other nodes have no majority without this one: %s", info.damage, info.remedy())
-	case strings.Contains(exit.Reason, remedy.ResetAdvice): // a reset is unsafe if the other nodes are damaged too
-		return nodeerr.Exitf(exit.Code, "%s. %s", exit.Reason, remedy.ResetNeedsLeader)
+	case strings.Contains(exit.Reason, remedy.ResetAdvice.String()): // a reset is unsafe if the other nodes are damaged too
+		steps := remedy.ResetStepsAfterDamage(remedy.AnyID).String()
+		return nodeerr.Exitf(exit.Code, "%s", strings.Replace(exit.Reason, remedy.ResetAdvice.String(), steps, 1))
 	}
 	return startErr
 }
@@ -235,5 +241,5 @@ func (s *Info) remedy() string {
 	case !s.othersHaveMajority():
 		return "follow the steps of 'todod recover --help'"
 	}
-	return remedy.ResetAdvice + ". " + remedy.ResetNeedsLeader
+	return "reset the node: " + remedy.ResetStepsAfterDamage(remedy.AnyID).String()
 }

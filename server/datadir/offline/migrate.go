@@ -12,6 +12,7 @@ import (
 
 	"todod/fsm"
 	"todod/fsm/machine"
+	"todod/server/advice"
 	"todod/server/datadir"
 	"todod/server/nodeerr"
 )
@@ -56,8 +57,12 @@ func (r *Recovery) Migrate(data, id string) (done *Recovered, err error) {
 }
 
 var (
-	errOldCluster = nodeerr.Exitf(nodeerr.ExitFolderRefused, "a cluster of format 0 cannot be upgraded node by node: stop all nodes, "+
-		"compare them with 'todod recover --show', run 'todod recover' on the best one only, and 'todod recover --join' on the others")
+	errOldCluster = nodeerr.Exitf(nodeerr.ExitFolderRefused, "a cluster of format 0 cannot be upgraded node by node: %s", advice.Steps{
+		"Stop all nodes",
+		"Run 'todod recover --show' on each machine, and compare them",
+		"Run 'todod recover' on the best one only",
+		"Run 'todod recover --join' on the others",
+	})
 	errOldRecovery = nodeerr.Exitf(nodeerr.ExitFolderRefused, "a recovery by an older todod was interrupted: finish it with that todod")
 )
 

@@ -1,15 +1,30 @@
 // Package remedy has the advice for a member that needs a reset, which several packages give.
 package remedy
 
+import "todod/server/advice"
+
+// AnyID stands for the node's ID in code that does not know it. offline.Advise puts the ID in.
+const AnyID = "ID"
+
+// ResetAdvice is ResetSteps for AnyID.
+var ResetAdvice = ResetSteps(AnyID)
+
 // ResetSteps returns the steps with which the stopped node id joins its cluster again as a new member. They begin with a
 // check, because the join removes the member of that ID, which may be another machine by now.
-func ResetSteps(id string) string {
-	return "check in 'todod status' on a member that no other machine has this node's ID, " +
-		"run 'todod token --replace " + id + "' there, then 'todod reset --join TOKEN' here, and start the node"
+func ResetSteps(id string) advice.Steps {
+	return advice.Steps{
+		"Check in 'todod status' on a member that no other machine has this node's ID",
+		TokenStep(id),
+		"Run 'todod reset --join TOKEN' here",
+		"Start the node here",
+	}
 }
 
-// ResetAdvice is ResetSteps for code that does not know the node's ID. offline.Advise puts the ID in.
-var ResetAdvice = ResetSteps("ID")
+// TokenStep is the step of ResetSteps that names the node.
+func TokenStep(id string) string { return "Run 'todod token --replace " + id + "' on that member" }
 
-// ResetNeedsLeader follows the advice to reset a damaged member, which cannot know whether the other nodes are damaged too.
-const ResetNeedsLeader = "Reset it only while the other nodes have a leader: if they cannot elect one, follow the steps of 'todod recover --help'"
+// ResetStepsAfterDamage is ResetSteps for a damaged member, which cannot know whether the other nodes are damaged too.
+func ResetStepsAfterDamage(id string) advice.Steps {
+	const checkLeader = "Check that the other nodes have a leader: if they cannot elect one, follow the steps of 'todod recover --help' instead"
+	return append(advice.Steps{checkLeader}, ResetSteps(id)...)
+}

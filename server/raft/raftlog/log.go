@@ -419,7 +419,7 @@ func Exit(err error) *nodeerr.Exit {
 	case errors.Is(err, segment.ErrForeign):
 		return foreignExit()
 	case errors.Is(err, machine.ErrDamaged):
-		return nodeerr.Exitf(nodeerr.ExitUnknownEntry, "the log is damaged: %s (%v)", remedy.ResetAdvice, nodeerr.Cause(err))
+		return nodeerr.Exitf(nodeerr.ExitUnknownEntry, "the log is damaged (%v): %s", nodeerr.Cause(err), remedy.ResetAdvice)
 	case errors.Is(err, berrors.ErrTimeout):
 		return nodeerr.Exitf(nodeerr.ExitFailed, "another process uses the log: stop it, or give another --id or --data")
 	}

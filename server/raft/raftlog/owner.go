@@ -59,7 +59,7 @@ func (l *Log) Claim(folder, group string, fresh bool) error {
 
 func foreignExit() *nodeerr.Exit {
 	return nodeerr.Exitf(nodeerr.ExitFolderRefused,
-		"raft.db or a file of the log belongs to another data folder: put the right file back, or %s", remedy.ResetAdvice)
+		"raft.db or a file of the log belongs to another data folder: put the right file back, or reset the node: %s", remedy.ResetAdvice)
 }
 
 // create creates the segments of a new log. Segments without an owner in raft.db were left by a crash and hold nothing.

@@ -15,6 +15,7 @@ import (
 	"todod/cmd/todod/internal/operator"
 	"todod/fsm"
 	"todod/httpapi/api"
+	"todod/server/advice"
 	"todod/server/datadir"
 	"todod/server/datadir/offline"
 	"todod/server/raft/joining"
@@ -277,9 +278,12 @@ func (f *recoverFlags) createCluster(cmd *cobra.Command) error {
 		return f.printResult(cmd, recovered, "%s is a new cluster of one, %s: start it; the old files are in %s",
 			recovered.ID, recovered.Group, recovered.Aside)
 	}
-	return f.printResult(cmd, recovered,
-		"%s is a new cluster of one, %s: start it, run 'todod token', then 'todod recover --join TOKEN' on each other node, "+
-			"with --non-voter for the second of two machines; the old files are in %s",
+	steps := advice.Steps{
+		"Start the node here",
+		"Run 'todod token' here",
+		"Run 'todod recover --join TOKEN' on each other node, with --non-voter for the second of two machines",
+	}
+	return f.printResult(cmd, recovered, "%s is a new cluster of one, %s, and the old files are in %s. To bring the others back: "+steps.String(),
 		recovered.ID, recovered.Group, recovered.Aside)
 }
 

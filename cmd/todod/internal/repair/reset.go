@@ -9,6 +9,7 @@ import (
 	"todod/cmd/todod/internal/operator"
 	"todod/cmd/todod/internal/setup"
 	"todod/fsm"
+	"todod/server/advice"
 	"todod/server/datadir"
 	"todod/server/datadir/offline"
 	"todod/server/raft/joining"
@@ -107,7 +108,7 @@ func (f *resetFlags) moveAside(cmd *cobra.Command) error {
 		return operator.WithExitCode(err)
 	}
 	return operator.PrintResult(cmd, &f.conn, map[string]string{"id": folder.ID, "aside": aside},
-		"the old files are in %s: %s", aside, cli.Hint(cmd, afterReset(&folder.State)))
+		"the old files are in %s. %s", aside, cli.Hint(cmd, afterReset(&folder.State)))
 }
 
 // rejoin is a reset with --join. It also takes a node that was just reset, or that still waits to join.
@@ -170,25 +171,29 @@ func (f *resetFlags) confirm(cmd *cobra.Command, folder *datadir.Folder, warning
 // afterReset returns the operator's next steps after a reset without --join of a folder with this state. Another machine
 // may have taken the node's ID since, so the advice to replace the node begins with a check.
 func afterReset(state *datadir.State) string {
-	const join = "run %s, then 'todod reset --join TOKEN' here, and start the node"
-	const joinOther = "To join another cluster, or with other addresses, start the node first, and run 'todod join TOKEN' here"
-	replace := fmt.Sprintf(join, "'todod token --replace "+state.ID+"' on a member")
+	const joinOther = "To join another cluster, or with other addresses, start the node first, and run 'todod join TOKEN' here. "
+	replace := "Run 'todod token --replace " + state.ID + "' on a member"
 	switch {
 	case state.Phase == datadir.Member && len(state.Peers)+len(state.Targets) == 0: // the node knew of no other node
-		return fmt.Sprintf("if its cluster runs on other machines, and 'todod status' there shows %s as down, %s. "+
-			"If this was the only node, start it as a new, empty cluster, and 'todod restore FILE' brings back a backup. %s",
-			state.ID, replace, joinOther)
+		return "If this was the only node, start it as a new, empty cluster, and 'todod restore FILE' brings back a backup. " + joinOther +
+			"If its cluster runs on other machines, and 'todod status' there shows " + state.ID + " as down: " + joinSteps(replace)
 	case len(state.Successors) > 0: // the cluster was recovered without this node
-		return fmt.Sprintf(join, "'todod token' on "+state.Successors[0].Node)
+		return "To join the recovered cluster: " + joinSteps("Run 'todod token' on "+state.Successors[0].Node)
 	}
 
-	check := fmt.Sprintf("first run 'todod status' on a member. If %s is alive there, or another machine has taken its place, "+
-		"leave this node off, or start it with another --id and join with a plain token. Otherwise ", state.ID)
+	check := fmt.Sprintf("First run 'todod status' on a member. If %s is alive there, or another machine has taken its place, "+
+		"skip the other steps: leave this node off, or start it with another --id and join with a plain token", state.ID)
+	steps := joinSteps(check, replace+". Leave out --replace if the cluster was recovered without this node")
 	if state.OlderThan != "" { // that node has writes which this folder lacks
-		check = fmt.Sprintf("both those files and %[1]s may have writes of their own. "+
+		return fmt.Sprintf("Both those files and %[1]s may have writes of their own. "+
 			"To go on with the old files, put them back, and see 'todod recover --help'. "+
-			"To go on with %[1]s if it has no leader, stop it, run 'todod recover' on %[1]s, and start it. Once it has a leader, ",
-			state.OlderThan) + check
+			"To go on with %[1]s if it has no leader, stop it, run 'todod recover' on %[1]s, and start it. "+
+			"%[2]sOnce %[1]s has a leader: %[3]s", state.OlderThan, joinOther, steps)
 	}
-	return check + replace + ". Leave out --replace if the cluster was recovered without this node. " + joinOther
+	return joinOther + "To join the same cluster again: " + steps
+}
+
+// joinSteps returns the steps that get a token, followed by those that use it.
+func joinSteps(getToken ...string) string {
+	return append(advice.Steps(getToken), "Run 'todod reset --join TOKEN' here", "Start the node here").String()
 }

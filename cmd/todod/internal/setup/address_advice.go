@@ -225,5 +225,5 @@ func MovedAdvice(a *api.ClusterAddress) string {
 	if a == nil || a.MovedTo == "" {
 		return ""
 	}
-	return "This machine has a new address. " + cli.Safe(server.MovedAdvice(a.MovedTo)) + "\nOtherwise "
+	return "This machine has a new address. " + cli.Safe(server.MovedAdvice(a.MovedTo))
 }
