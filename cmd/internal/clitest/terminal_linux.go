@@ -162,8 +162,8 @@ var question = regexp.MustCompile(`(\]|:) $`)
 // Asks reports whether the screen ends with a question.
 func (term *Terminal) Asks() bool { return question.MatchString(term.Screen()) }
 
-// Echoes reports whether the terminal shows what is typed.
-func (term *Terminal) Echoes() bool {
+// echoes reports whether the terminal shows what is typed.
+func (term *Terminal) echoes() bool {
 	term.t.Helper()
 	modes, err := unix.IoctlGetTermios(int(term.keyboard.Fd()), unix.TCGETS)
 	term.must(err)
@@ -184,7 +184,7 @@ func (term *Terminal) HasEnded() bool {
 func (term *Terminal) End() syscall.WaitStatus {
 	term.t.Helper()
 	term.Await("the end of the program", term.HasEnded)
-	if !term.Echoes() {
+	if !term.echoes() {
 		term.t.Errorf("%q leaves the echo off", term.program.Args[1:])
 	}
 	_ = term.device.Close() // ends the output

@@ -152,7 +152,7 @@ func (t Whole) Lines(opt Options) []string {
 func plainValue(f *todo.Field, m *api.More) string {
 	text := *api.Field(m, f.Name).(*string)
 	if f.Day {
-		return When(&api.Entry{Date: text})
+		return when(&api.Entry{Date: text})
 	}
 	return text
 }

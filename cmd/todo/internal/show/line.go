@@ -217,8 +217,8 @@ func (p *printer) fit(parts []part) string {
 	return strings.TrimRight(b.String(), " ")
 }
 
-// When formats the due date in full, as it is stored: Wed 19 Dec 2018 09:00 Europe/Berlin.
-func When(e *api.Entry) string {
+// when formats the due date in full, as it is stored: Wed 19 Dec 2018 09:00 Europe/Berlin.
+func when(e *api.Entry) string {
 	date := cli.Safe(e.Date)
 	if day, err := time.Parse(time.DateOnly, e.Date); err == nil {
 		date = day.Format("Mon 2 Jan 2006")
@@ -230,11 +230,11 @@ func When(e *api.Entry) string {
 func (o Options) When(e *api.Entry) string {
 	it := o.item(e)
 	if e.Time == "" || it.day.IsZero() || o.ListZone == nil {
-		return When(e)
+		return when(e)
 	}
 	local := it.dueAt.In(o.Now.Location())
 	if local.Format("2006-01-02 15:04") == e.Date+" "+e.Time {
-		return When(e)
+		return when(e)
 	}
 	return local.Format("Mon 2 Jan 2006 15:04") + cli.Safe(", "+e.Time+" in "+it.dueAt.Location().String())
 }
