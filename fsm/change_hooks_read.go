@@ -69,7 +69,7 @@ func (v *View) NextForHook(id HookID, epoch, since uint64, now int64) (msg HookM
 	filter := changeFilter{
 		view:        &View{rows: v.rows, meta: v.meta, store: v.store, viewer: owner, now: now},
 		listEvents:  &listEvents{},
-		followed:    &Names{},
+		followed:    &listNames{},
 		listsChosen: len(h.lists) > 0,
 	}
 	chosen := v.rows.listMatcher(h.lists)
@@ -165,7 +165,7 @@ func (r rows) listMatcher(lists []hookList) func(c *Change, i int) bool {
 
 // listSpan identifies a list in the changes of a cluster without accounts, which have only names.
 type listSpan struct {
-	names Names
+	names listNames
 	until uint64 // the rev that deleted it; 0 if it is not even in the trash
 }
 

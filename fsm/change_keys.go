@@ -8,7 +8,7 @@ import (
 
 // goneKeys returns the sorted keys (custom UIDs) of the entries that left a list at the given revs, unless the list has the
 // key again. As in the events, a guest gets none from a time when the list was not shared with that guest.
-func (v *View) goneKeys(l *todo.List, names *Names, revs []uint64) (keys []string) {
+func (v *View) goneKeys(l *todo.List, names *listNames, revs []uint64) (keys []string) {
 	filter := changeFilter{view: v, listEvents: &listEvents{}, followed: names, listsChosen: true}
 	for _, rev := range revs {
 		change := decodeChange(rev, v.rows.Get(numKey(tabChange, rev)))
@@ -17,7 +17,7 @@ func (v *View) goneKeys(l *todo.List, names *Names, revs []uint64) (keys []strin
 			from := placeLeftBy(&items[i])
 			key := items[i].Entry.More.Get().UID
 			// Skip an item that removes no entry, whose entry has no key, or that is about another list.
-			if from.ID == 0 || key == "" || !names.Has(rev, from.List) {
+			if from.ID == 0 || key == "" || !names.has(rev, from.List) {
 				continue
 			}
 			// Check the right to the list that the entry left: the origin of a move, or the item's own list for a

@@ -165,7 +165,7 @@ func TestCommentLimits(t *testing.T) {
 func (n *node) newsOf(name string) string {
 	var lines []string
 	n.viewAs(name, func(v *View) {
-		items, _ := v.News()
+		items, _ := v.news()
 		for _, x := range items {
 			if x.What == NewsComment {
 				lines = append(lines, fmt.Sprint(x.Comment, " ", x.By, " ", x.Text))

@@ -55,7 +55,7 @@ var historyReads = map[string]struct {
 	read func(v *View) int
 	want int
 }{
-	"news": {func(v *View) int { return len(first(v.News())) }, 1},
+	"news": {func(v *View) int { return len(first(v.news())) }, 1},
 	"activity": {func(v *View) (count int) {
 		for at, more := (ActivityPlace{}), true; more; more = at.Rev != 0 {
 			var page []Activity

@@ -182,7 +182,7 @@ func TestPurgeErasesOldTitles(t *testing.T) {
 
 			// Check a backup before each of several small sweeps.
 			const sweepRows = 13
-			for swept := false; !swept; swept = n.r.Garbage() == 0 {
+			for swept := false; !swept; swept = n.r.garbage() == 0 {
 				if bytes.Contains(n.backup(), []byte("secret")) {
 					t.Fatal("a backup has an old title")
 				}

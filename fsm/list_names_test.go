@@ -207,7 +207,7 @@ func TestFormerNamesAreBounded(t *testing.T) {
 		if wantOK && len(changes) != int(rev-since) {
 			t.Errorf("after rev %d of %d: got %d changes, want one for each rev", since, rev, len(changes))
 		}
-		if _, ok := v.Names("a", since); ok != wantOK {
+		if _, ok := v.listNames("a", since); ok != wantOK {
 			t.Errorf("names after rev %d of %d: got ok %v, want %v", since, rev, ok, wantOK)
 		}
 	}

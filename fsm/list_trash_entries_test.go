@@ -71,8 +71,8 @@ func TestPurgeLeavesNothing(t *testing.T) {
 	n.do(todoCommand(deleteOp("bob", 1), purgeOp("bob", 1)))
 	n.do(todoCommand(deleteOp("bob", 2)))
 	n.do(todoCommand(purgeOp("bob", 2)))
-	if n.r.Garbage() != 2 {
-		t.Errorf("the history of %d entries is to be swept, want 2", n.r.Garbage())
+	if n.r.garbage() != 2 {
+		t.Errorf("the history of %d entries is to be swept, want 2", n.r.garbage())
 	}
 	if got := historyOf(n, "bob", 1); got != "none" {
 		t.Errorf("the history of the purged entry is %q, want none", got)
@@ -125,7 +125,7 @@ func TestPurgeByAge(t *testing.T) {
 		n.flushAndCheck()
 	}
 
-	for n.r.Garbage() > 0 { // the purge has already deleted some of these rows
+	for n.r.garbage() > 0 { // the purge has already deleted some of these rows
 		n.doAt(90*dayMS, sweepCommand(1))
 	}
 	if got := nonEmptyTables(n, tabHistory, tabTraces, tabTrashByAge, tabTrash, tabGarbage); got != "" {

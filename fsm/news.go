@@ -84,8 +84,8 @@ type newsList struct {
 	sharedAt         uint64 // the rev at which the reader got the list; 0 for the owner
 }
 
-// News returns the news of the view's principal, newest first. more is true if a limit may have left some out. Call As first.
-func (v *View) News() (items []NewsItem, more bool) {
+// news returns the news of the view's principal, newest first. more is true if a limit may have left some out. Call As first.
+func (v *View) news() (items []NewsItem, more bool) {
 	items, more, _ = v.PacedNews(func(int) error { return nil })
 	return items, more
 }

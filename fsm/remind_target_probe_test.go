@@ -48,7 +48,7 @@ func TestProbeTarget(t *testing.T) {
 	// The earlier failure is forgotten.
 	v := n.view()
 	defer v.Close()
-	if target, _ := v.Target(&n.outbox()[0]); target.Off != "" || target.Tried != 0 || target.Error != "" {
+	if target, _ := v.target(&n.outbox()[0]); target.Off != "" || target.Tried != 0 || target.Error != "" {
 		t.Errorf("the target keeps its old result: %+v", target)
 	}
 }
