@@ -84,13 +84,8 @@ type newsList struct {
 	sharedAt         uint64 // the rev at which the reader got the list; 0 for the owner
 }
 
-// news returns the news of the view's principal, newest first. more is true if a limit may have left some out. Call As first.
-func (v *View) news() (items []NewsItem, more bool) {
-	items, more, _ = v.PacedNews(func(int) error { return nil })
-	return items, more
-}
-
-// PacedNews is like News, and calls pace for each row with the bytes of its text. pace may wait. Its first error ends the read.
+// PacedNews returns the news of the view's principal, newest first. more is true if a limit may have left some out. Call
+// As first. It calls pace for each row with the bytes of its text. pace may wait. Its first error ends the read.
 func (v *View) PacedNews(pace func(bytes int) error) (items []NewsItem, more bool, err error) {
 	defer v.guard(debug.SetPanicOnFault(true))
 	if !v.viewer.hasAccounts() {
