@@ -3,6 +3,10 @@ package todo
 import (
 	"cmp"
 	"iter"
+	"math"
+	"slices"
+
+	"todod/fsm/internal/rule"
 )
 
 // maxTickSearchBytes limits the history that the ticks of one command read. Beyond it they count, so the search refuses no batch.
@@ -54,17 +58,27 @@ func (tx *Txn) dropsTick(op *Op, listNum uint64, e *Entry) bool {
 	return true
 }
 
-// parentRepeated reports whether a repeating ancestor of subtask e has gone to another occurrence since op.Made, the
-// time at which the user completed the subtask offline. The subtask's own history and rev need not show that.
+// parentRepeated reports whether a repeating ancestor of subtask e has gone to another occurrence since the user completed
+// the subtask. The user has not seen the changes after the time op.Made, nor those from the subtask's next rev on.
 func (tx *Txn) parentRepeated(op *Op, listNum uint64, e Entry) bool {
-	if op.Made == 0 || e.More.Get().Repeat != "" { // not sent late, or the subtask follows its own repeat
+	if e.More.Get().Repeat != "" || e.More.Get().Parent == 0 { // it follows its own repeat, or none
 		return false
 	}
+	firstUnseenRev := uint64(math.MaxUint64)
+	if tx.follows(rule.LateTicksCountOnce) {
+		for t := range tx.tracesSince(listNum, e.ID, op.Seen) {
+			firstUnseenRev = t.Rev
+		}
+	} else if op.Made == 0 { // not sent late
+		return false
+	}
+
 	steps := 0 // occurrences forwards minus occurrences back
 	for depth := 1; steps == 0 && e.More.Get().Parent != 0 && depth < MaxDepth; depth++ {
 		e, _ = tx.entry(listNum, e.More.Parent)
 		for t := range tx.tracesSince(listNum, e.ID, op.Seen) { // newest first, back to the rev that the user saw
-			if t.At <= op.Made {
+			afterTick := op.Made != 0 && t.At > op.Made
+			if !afterTick && t.Rev < firstUnseenRev {
 				break
 			}
 			steps += tx.occurrenceStep(listNum, e.ID, &t)
@@ -95,7 +109,7 @@ func (tx *Txn) occurrenceStep(listNum, id uint64, t *Trace) int {
 	// Completing an occurrence raises the completion time, and reopening lowers it. Removing the repeat also clears
 	// that time, but is no step.
 	case from.Completed != to.Completed && (from.Repeat == "") == (to.Repeat == ""):
-		return cmp.Compare(to.Completed, from.Completed)
+		return tx.completionStep(listNum, id, t)
 	case t.From.Date == t.To.Date:
 		return 0
 	}
@@ -111,16 +125,37 @@ func (tx *Txn) occurrenceStep(listNum, id uint64, t *Trace) int {
 	return 0
 }
 
-// tracesSince yields the stored changes of a to-do after a rev, newest first. It ends early at the limits of the search.
+// completionStep returns the direction of a change of the completion time, as occurrenceStep does. A redo may bring back an
+// older time, so the dates decide. Only a repeat that counts from its completion may get an earlier date with a tick.
+func (tx *Txn) completionStep(listNum, id uint64, t *Trace) int {
+	byTime := cmp.Compare(t.To.More.Get().Completed, t.From.More.Get().Completed)
+	if !tx.follows(rule.LateTicksCountOnce) {
+		return byTime
+	}
+	if e, _ := tx.entry(listNum, id); e.More.Get().RepeatFrom == FromDone {
+		return byTime
+	}
+	return cmp.Or(cmp.Compare(t.To.Date, t.From.Date), byTime)
+}
+
+// tracesSince yields the stored changes of a to-do after a rev, newest first, also those in the lists from which it was moved.
+// It ends early at the limits of the search.
 func (tx *Txn) tracesSince(listNum, id, after uint64) iter.Seq[Trace] {
 	return func(yield func(Trace) bool) {
+		at := entryKey{listNum, id}
 		e, _ := tx.entry(listNum, id)
 		rev := e.Rev
-		if i, ok := tx.entryIndex[entryKey{listNum, id}]; ok { // the history lacks the changes of this command
+		if i, ok := tx.entryIndex[at]; ok { // the history lacks the changes of this command
 			rev = tx.Entries[i].Old.Rev
 		}
 		for n := 0; n < maxReopenSearch && rev > after && tx.ticks.readBytes < maxTickSearchBytes; n++ {
-			t, ok := tx.view.Trace(listNum, id, rev)
+			t, ok := tx.view.Trace(at.num, at.id, rev)
+			if !ok || t.Kind == Untrash {
+				if from, moved := tx.movedFrom(at, rev); moved { // its history goes on in the other list
+					at = from
+					continue
+				}
+			}
 			if !ok {
 				return
 			}
@@ -131,4 +166,38 @@ func (tx *Txn) tracesSince(listNum, id, after uint64) iter.Seq[Trace] {
 			rev = t.Was // the rev of the previous change
 		}
 	}
+}
+
+// movedFrom returns the place from which a rev moved a to-do, or took it back by an undo. It returns false if the rev did
+// neither, or if its changes are gone.
+func (tx *Txn) movedFrom(to entryKey, rev uint64) (from entryKey, moved bool) {
+	if !tx.follows(rule.LateTicksCountOnce) {
+		return from, false
+	}
+	listOf := func(name string) *List { return new(tx.list(tx.currentName(name))) }
+	items, _ := tx.view.Change(rev)
+	for i := range items {
+		tx.ticks.readBytes += items[i].Entry.Size()
+	}
+
+	i := slices.IndexFunc(items, func(item Item) bool {
+		arrives := item.Kind == Move || item.Kind == Untrash
+		return arrives && item.Entry.ID == to.id && listOf(item.List).Num == to.num
+	})
+	if i < 0 {
+		return from, false
+	}
+	arrival := &items[i]
+	if arrival.Kind == Move {
+		return entryKey{listOf(arrival.Origin.List).Num, arrival.Origin.ID}, true
+	}
+
+	// An undo of a move deletes the to-do in one list, and restores it with the same UID in another.
+	uid := listOf(arrival.List).UID(&arrival.Entry)
+	for _, item := range items {
+		if item.Kind == Delete && listOf(item.List).UID(&item.Entry) == uid {
+			return entryKey{listOf(item.List).Num, item.Entry.ID}, true
+		}
+	}
+	return from, false
 }

@@ -1,6 +1,10 @@
 package todo
 
-import "todod/fsm/internal/rule"
+import (
+	"slices"
+
+	"todod/fsm/internal/rule"
+)
 
 // undoRounds limits how often an undo restarts after finding another entry to skip. Each round moves up at least one
 // level of subtasks.
@@ -20,6 +24,7 @@ func (tx *Txn) undo(op *Op, now int64, rev uint64) (Item, Code) {
 		return item, code
 	}
 
+	items = slices.DeleteFunc(items, func(item Item) bool { return tx.isTouchOf(&item, op.Rev) })
 	changes, indexOf, code := tx.planUndo(items, op.Rev)
 	if code != OK {
 		return Item{}, code
