@@ -51,8 +51,8 @@ func (g *Group) findOldCluster() error {
 	g.beganInOldCluster = true
 	if g.cfg.HoldVersion {
 		return nodeerr.Exitf(nodeerr.ExitFolderRefused, "the cluster is still at version %d, which this todod cannot hold: "+
-			"finish that upgrade first, by running todod %s without --hold-version on every node. "+
-			"Or make a backup with the old todod, and start this one without --hold-version", version, fsm.MinRelease)
+			"make a backup with the old todod, and start this one without --hold-version. "+
+			"If nodes of %s still hold that version, finish that upgrade first", version, fsm.MinRelease)
 	}
 	return nil
 }

@@ -127,9 +127,6 @@ func (w *write) awaitOtherLeader(ctx context.Context, old route) bool {
 	return err == nil
 }
 
-// CheckDisks returns an error if the disks of the leader or of a majority cannot take a write of to-dos.
-func (l *Leadership) CheckDisks() error { return l.g.disk.checkWrite(fsm.TypeTodo) }
-
 // Accept passes a command to its list process, or straight to the proposer if it has several operations or no list.
 // It does not block. c.Done gets the result.
 func (l *Leadership) Accept(c *pipeline.Request) {
@@ -144,29 +141,4 @@ func (l *Leadership) Accept(c *pipeline.Request) {
 	if err := l.registry.Send(c); err != nil {
 		c.Fail(err)
 	}
-}
-
-// admit stamps a command with the cluster's version. It returns an error if the leader cannot take the command now.
-func (l *Leadership) admit(cmd *machine.Command) error {
-	g := l.g
-	if err := g.checkVersion(cmd); err != nil {
-		return err
-	}
-	if err := g.disk.checkWrite(cmd.Type); err != nil {
-		return err
-	}
-	if cmd.Type != fsm.TypeDelivery { // the result of a message that was sent is recorded in any case
-		if err := g.cfg.RefuseWrites(); err != nil {
-			return err
-		}
-	}
-	if cmd.Type == fsm.TypeChunk || fsm.StoresBytes(cmd) {
-		if err := g.cfg.RefuseUpload(); err != nil {
-			return err
-		}
-	}
-	if l.proposer.Full() {
-		return nodeerr.Refuse(nodeerr.Overloaded, "the leader is overloaded: try again")
-	}
-	return nil
 }

@@ -1,0 +1,35 @@
+package consensus
+
+import (
+	"todod/fsm"
+	"todod/fsm/machine"
+	"todod/server/nodeerr"
+)
+
+// admit stamps a command with the cluster's version. It returns an error if the leader cannot take the command now.
+func (l *Leadership) admit(cmd *machine.Command) error {
+	g := l.g
+	if err := g.checkVersion(cmd); err != nil {
+		return err
+	}
+	if err := g.disk.checkWrite(cmd.Type); err != nil {
+		return err
+	}
+	if cmd.Type != fsm.TypeDelivery { // the result of a message that was sent is recorded in any case
+		if err := g.cfg.RefuseWrites(); err != nil {
+			return err
+		}
+	}
+	if cmd.Type == fsm.TypeChunk || fsm.StoresBytes(cmd) {
+		if err := g.cfg.RefuseUpload(); err != nil {
+			return err
+		}
+	}
+	if l.proposer.Full() {
+		return nodeerr.Refuse(nodeerr.Overloaded, "the leader is overloaded: try again")
+	}
+	return nil
+}
+
+// CheckDisks returns an error if the disks of the leader or of a majority cannot take a write of to-dos.
+func (l *Leadership) CheckDisks() error { return l.g.disk.checkWrite(fsm.TypeTodo) }
