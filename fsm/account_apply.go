@@ -18,6 +18,7 @@ func (r *Replica) applyAccounts(kind machine.Type, in *reader, sender *actor) (R
 		apply = func() Result { return r.applyPerson(&p, sender) }
 	case TypeSignIn:
 		p := SignIn{Credential: in.credential(in.string()), Link: in.string(), Password: in.string(), Name: in.string()}
+		p.Purpose = in.purpose()
 		apply = func() Result { return r.applySignIn(&p, sender) }
 	case TypeSignOut:
 		p := SignOut{Hash: in.string(), Person: in.string()}
@@ -39,7 +40,8 @@ func (r *Replica) applyAccounts(kind machine.Type, in *reader, sender *actor) (R
 }
 
 // applyPerson creates a person, or applies the non-empty fields of update. Admins may do that, and a person's own session
-// may change their name and password. A new one-time link revokes all other access of the person.
+// may change their name and password. A new one-time link revokes all other access of the person. Result.Value then has the
+// number of their unconfirmed targets.
 func (r *Replica) applyPerson(update *Person, sender *actor) Result {
 	person, known := r.rows().person(update.ID)
 	isSelf := known && sender.id == person.ID
@@ -74,9 +76,11 @@ func (r *Replica) applyPerson(update *Person, sender *actor) Result {
 		r.audit(sender.id, AuditPassword, person.ID, "")
 	}
 
+	var unconfirmed uint64
 	if update.Link != "" {
 		r.resetAccess(&person, update)
 		r.endHooks(person.ID)
+		unconfirmed = r.unconfirmTargets(person.ID)
 		r.audit(sender.id, AuditReset, person.ID, "")
 		if r.rows().profile(person.ID).Stage == Invited {
 			r.invite(person.ID, sender.id) // the maker of the new link becomes the inviter
@@ -88,7 +92,9 @@ func (r *Replica) applyPerson(update *Person, sender *actor) Result {
 	}
 
 	r.storePerson(&person)
-	return r.result(todo.OK)
+	res := r.result(todo.OK)
+	res.Value = unconfirmed
+	return res
 }
 
 // addPerson creates a person. The first one enables accounts, is an admin, and owns all existing lists.
@@ -219,6 +225,9 @@ func (r *Replica) applySignIn(request *SignIn, sender *actor) Result {
 		return r.result(Forbidden)
 	}
 
+	if cred.Purpose != ForLists && !sender.isAdmin() {
+		return r.result(Forbidden)
+	}
 	if cred.Token && !r.allowGrant(sender) {
 		return r.result(TooManyGrants)
 	}

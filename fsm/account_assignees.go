@@ -193,7 +193,7 @@ func (a *actor) soleRecipient(list *todo.List, e *todo.Entry) string {
 	if owner != assignee.id && a.rows.sharedRight(list.Num, assignee.id) == todo.NoRight {
 		return ""
 	}
-	if !slices.ContainsFunc(a.rows.targets(assignee.settingsOwner()), func(t Target) bool { return t.enabled() }) {
+	if !slices.ContainsFunc(a.rows.targets(assignee.settingsOwner()), func(t Target) bool { return t.trusted() }) {
 		return ""
 	}
 	return assignee.id

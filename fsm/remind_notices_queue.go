@@ -68,7 +68,7 @@ func (r *Replica) queueNotices(cmd *todo.Command, changed []todo.Item, readers *
 	}
 	for _, recipient := range q.recipients {
 		for _, t := range r.rows().targets(recipient.owner) {
-			if t.Notices && t.enabled() {
+			if t.Notices && t.trusted() {
 				r.queueForTarget(&t, recipient)
 			}
 		}

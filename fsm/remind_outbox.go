@@ -120,7 +120,7 @@ func (r *Replica) queueMessages(list *todo.List, rang []todo.Item) {
 		}
 
 		for i := range targets {
-			if t := &targets[i]; t.enabled() {
+			if t := &targets[i]; t.enabled() && r.rows().getsReminder(t, &reminders[0]) { // all are of one list
 				r.queueReminders(t, list.Identity, reminders)
 				r.storeTarget(t)
 			}

@@ -4,14 +4,14 @@ import (
 	"cmp"
 	"os"
 
-	"todod/cmd/todo/internal/app"
+	"todod/cmd/internal/cli"
 )
 
-// getenv is os.Getenv, except that it returns a space if app.TokenVariable is set but empty. 'todo mcp' refuses a blank
+// getenv is os.Getenv, except that it returns a space if cli.TokenVariable is set but empty. 'todo mcp' refuses a blank
 // token.
 func getenv(name string) string {
 	value, set := os.LookupEnv(name)
-	if set && value == "" && name == app.TokenVariable {
+	if set && value == "" && name == cli.TokenVariable {
 		return " "
 	}
 	return value

@@ -44,6 +44,7 @@ func TestHintsAtTerminal(t *testing.T) {
 		{"", "rm shop 6 -o json", 0, "Oat milk", false},
 		{"", "token", 0, "2031-06-1", true},
 		{"", "token", 0, "if unused for 180 days", true},
+		{"", "token", 0, "only home, ann/shop", true},
 		{"", "token -o table", 0, "EXPIRES", false},
 		{"", "token script --days 90", 0, "ends after 90 days", true},
 		{"", "export shop shop.xlsx", 0, "holds JSON", true},

@@ -21,6 +21,8 @@ type Person struct {
 	Invited     bool   `json:"invited,omitempty"` // they have never signed in
 	// Newcomer is true while the person's first push target would set their DefaultRemind. Only People has it, for the person.
 	Newcomer bool `json:"newcomer,omitempty"`
+	// UnconfirmedTargets counts the person's targets that are Unconfirmed. Only People has it, for the person.
+	UnconfirmedTargets int `json:"unconfirmed_targets,omitempty"`
 }
 
 // People lists everybody with an account, by name.
@@ -49,6 +51,8 @@ type Link struct {
 	Person string    `json:"person"`
 	Link   string    `json:"link"`
 	Ends   time.Time `json:"ends"`
+
+	UnconfirmedTargets int `json:"unconfirmed_targets,omitempty"` // of the person, after a reset
 }
 
 // SignIn is the body of POST /v1/session.
@@ -97,7 +101,14 @@ type Credential struct {
 	Used     time.Time  `json:"used"` // accurate to a day
 	Ends     *time.Time `json:"ends,omitempty"`
 	Current  bool       `json:"current,omitempty"` // this request uses it
+	Purpose  string     `json:"purpose,omitempty"` // "" for lists
 }
+
+// The purposes of an admin's tokens that use no list.
+const (
+	PurposeBackup  = "backup"  // it only downloads backups
+	PurposeMetrics = "metrics" // it only reads the status of the cluster and the metrics
+)
 
 // Credentials lists the sessions and tokens of a person.
 type Credentials struct {
@@ -108,8 +119,9 @@ type Credentials struct {
 type NewCredential struct {
 	Name     string   `json:"name"` // of the program or device
 	ReadOnly bool     `json:"read_only,omitempty"`
-	Lists    []string `json:"lists,omitempty"` // the only lists that it may use; beware that empty means all lists
-	Days     int      `json:"days,omitempty"`  // lifetime; with 0 it expires after 180 days without use
+	Lists    []string `json:"lists,omitempty"`   // the only lists that it may use; beware that empty means all lists
+	Days     int      `json:"days,omitempty"`    // lifetime; with 0 it expires after 180 days without use
+	Purpose  string   `json:"purpose,omitempty"` // PurposeBackup, PurposeMetrics, or "" for lists
 }
 
 // Token is a new token. It is shown once.

@@ -39,6 +39,9 @@ type Target struct {
 
 	Changes *TargetChanges `json:"changes,omitempty"` // nil unless it gets changes; set by Reminders
 
+	// Unconfirmed is true from a reset of its owner until KeepTarget. It gets only the reminders of private lists meanwhile.
+	Unconfirmed bool `json:"unconfirmed,omitempty"`
+
 	// The last attempt to send a message.
 	LastTried time.Time `json:"last_tried,omitzero"`
 	LastError string    `json:"last_error,omitempty"` // "" if the message arrived
@@ -108,6 +111,11 @@ func (c *Client) DeleteTarget(ctx context.Context, id string) error {
 // TestTarget queues a test message. LastTried of the target is zero until that was tried.
 func (c *Client) TestTarget(ctx context.Context, id string) error {
 	return c.post(ctx, "/v1/reminders/targets/"+url.PathEscape(id)+"/test", nil, nil)
+}
+
+// KeepTarget confirms a target that is Unconfirmed.
+func (c *Client) KeepTarget(ctx context.Context, id string) error {
+	return c.post(ctx, "/v1/reminders/targets/"+url.PathEscape(id)+"/keep", nil, nil)
 }
 
 // SetAlerts turns alerts about the cluster on or off for a target. Only admins get them.

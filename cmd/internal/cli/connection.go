@@ -14,6 +14,10 @@ import (
 // DefaultServer is the default address of a node.
 const DefaultServer = "127.0.0.1:5454"
 
+// TokenVariable names the variable whose token replaces the saved login. There is no flag, because others can see a
+// command line.
+const TokenVariable = "TODO_TOKEN"
+
 // Connection holds the flags of every command that talks to a node.
 type Connection struct {
 	Servers []string

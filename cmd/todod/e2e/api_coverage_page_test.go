@@ -51,6 +51,7 @@ func (d *day) pageAndReminders() {
 		if status == 200 {
 			target := "/v1/reminders/targets/" + decoded[api.MadeTarget](d.walk, a).ID
 			d.send(204, "POST", target+"/test", "")
+			d.send(204, "POST", target+"/keep", "")
 			d.send(204, "PUT", target+"/alerts", "")
 			d.send(204, "DELETE", target+"/alerts", "")
 			d.send(204, "PUT", target+"/notices", "")
