@@ -257,6 +257,10 @@ func (a *actor) authorizeOp(op *todo.Op) (code todo.Code) {
 	switch op.Kind {
 	case todo.Add, todo.Put, todo.Patch:
 		a.resolvePeople(op)
+	case todo.Untrash, todo.Purge:
+		if a.leftBeforeShare(a.rows.list(op.List).Num, op.ID) {
+			code = todo.NotInTrash
+		}
 	case todo.DeleteComment:
 		code = a.mayDeleteComment(op)
 	case todo.AddComment:
@@ -311,7 +315,8 @@ func (a *actor) authorizeList(listName string, needs todo.Right) (stored string,
 }
 
 // mayUndo returns todo.OK if the actor may undo a rev. That needs the right of the original operation, and at least
-// Write, to every list that the rev changed. If the actor may read none of these lists, the rev is reported as missing.
+// Write, to every list that the rev changed. A share gives no right to an earlier rev. If the actor may read none of these
+// lists, the rev is reported as missing.
 func (a *actor) mayUndo(rev uint64) todo.Code {
 	items, _ := a.rows.change(rev)
 	code := todo.OK
@@ -338,6 +343,9 @@ func (a *actor) mayUndo(rev uint64) todo.Code {
 			}
 			owner, _ := a.owner(name)
 			right := a.rightTo(owner, name)
+			if rev < a.sharedSince(a.rows.listNum(name)) {
+				right = todo.NoRight
+			}
 			readsAny = readsAny || right >= todo.Read
 			if right < needs {
 				code = Forbidden

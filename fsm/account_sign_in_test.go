@@ -232,8 +232,6 @@ func TestChangesHideUnreadableLists(t *testing.T) {
 		t.Errorf("an entry that moved to a private list: got %+v, want NoEntry and no items", res)
 	}
 
-	// Without the share, bob sees only the changes of his right.
-	n.do(as("ann", shareOp("open", "bob", todo.NoRight)), as("ann", addOp("open", "later")))
 	// see returns the kind, list, entry ID and title of each change that a person sees. The kinds are 1 for add, 3 for
 	// patch, 4 for delete, 5 for delete list, and 15 for share.
 	see := func(name string) string {
@@ -249,13 +247,21 @@ func TestChangesHideUnreadableLists(t *testing.T) {
 		}
 		return strings.Join(all, " ")
 	}
+	// He sees the move as a deletion and the copy as an add.
+	want := "15ann/open0 1ann/open1a 4ann/open1a 1ann/open2a 3ann/open2a 15ann/open0 15ann/open0"
+	if got := see("bob"); got != want {
+		t.Errorf("bob sees\n%q, want\n%q", got, want)
+	}
+
+	// Without the share, bob sees only the changes of his right.
+	n.do(as("ann", shareOp("open", "bob", todo.NoRight)), as("ann", addOp("open", "later")))
 	if got, want := see("bob"), "15ann/open0 15ann/open0 15ann/open0 5ann/open0"; got != want { // the shares and their end
 		t.Errorf("bob sees %q, want %q", got, want)
 	}
 
-	// With a new share he sees the move as a deletion and the copy as an add. "later" stays hidden.
+	// A new share begins anew, so those changes and "later" stay hidden.
 	n.do(as("ann", shareOp("open", "bob", todo.Read)))
-	want := "15ann/open0 1ann/open1a 4ann/open1a 1ann/open2a 3ann/open2a 15ann/open0 15ann/open0 5ann/open0 15ann/open0"
+	want = "15ann/open0 15ann/open0 15ann/open0 5ann/open0 15ann/open0"
 	if got := see("bob"); got != want {
 		t.Errorf("bob sees\n%q, want\n%q", got, want)
 	}

@@ -184,8 +184,8 @@ func TestGuestSeesNothingOfATodoThatLeftBeforeTheShare(t *testing.T) {
 	for _, version := range []uint64{2, MaxVersion} {
 		n := secretTrail(t, version)
 		n.do(as("ann", addOp("a", "stays")),
-			as("ann", titleOp("a", 2, "stayed")),
-			as("ann", shareOp("a", "bob", todo.Write)))
+			as("ann", shareOp("a", "bob", todo.Write)),
+			as("ann", titleOp("a", 2, "stayed")))
 		rev := n.do(as("ann", moveToListOp("c", 1, "a")))[0].Rev
 		n.do(as("ann", todo.Op{Kind: todo.Undo, Rev: rev}))
 		if got := n.activityTitles("bob", "ann/a"); got != "stayed" {
@@ -208,8 +208,9 @@ func TestGuestSeesNothingOfATodoThatLeftBeforeTheShare(t *testing.T) {
 // A guest undoes a batch of two adds. The result does not reveal the title of the to-do that has left the list.
 func TestUndoNamesNoTodoThatHasLeft(t *testing.T) {
 	n := secretTrail(t, MaxVersion)
+	n.do(as("ann", shareOp("l", "bob", todo.Write)))
 	rev := n.do(as("ann", addOp("l", "secret"), addOp("l", "milk")))[0].Rev
-	n.do(as("ann", moveToListOp("l", 1, "c")), as("ann", shareOp("l", "bob", todo.Write)))
+	n.do(as("ann", moveToListOp("l", 1, "c")))
 	res := n.do(as("bob", todo.Op{Kind: todo.Undo, Rev: rev}))[0]
 	if len(res.Items) != 2 || res.Items[1].Entry.ID != 1 || res.Items[1].Entry.Title != "" {
 		t.Errorf("the guest's undo returns %+v", res)

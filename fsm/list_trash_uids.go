@@ -10,8 +10,9 @@ func (v *View) TrashedUIDs(list string, visit func(uid string, id uint64)) {
 	if l.Num == noList {
 		return
 	}
+	sharedSince := v.viewer.sharedSince(l.Num)
 	v.rows.Scan(numKey(tabTrash, l.Num, 0), prefixEnd(numKey(tabTrash, l.Num)), func(_ string, payload []byte) bool {
-		if t := decodeTrashed(payload); !t.Undone {
+		if t := decodeTrashed(payload); !t.Undone && t.Rev >= sharedSince {
 			visit(l.UID(&t.Entry), t.Entry.ID)
 		}
 		return true
