@@ -73,9 +73,12 @@ func (v *View) NextForHook(id HookID, epoch, since uint64, now int64) (msg HookM
 		listsChosen: len(h.lists) > 0,
 	}
 	chosen := v.rows.listMatcher(h.lists)
+	purges := newPurgeFinder(v.rows, v.meta)
 	budget := maxHookRead
 	v.scanChanges(owner.id, since, func(rev uint64, payload []byte) bool {
-		if c := decodeChange(rev, payload); msg.fill(&filter, &c, chosen) {
+		c := decodeChange(rev, payload)
+		purges.hidePurged(&c, max(now, v.meta.Time))
+		if msg.fill(&filter, &c, chosen) {
 			msg.Rev = rev
 			msg.Time = c.Time
 			msg.ID = messageID(target.ID, appendUvarints([]byte("change"), msg.Epoch, rev))
