@@ -126,6 +126,11 @@ func TestFindings(t *testing.T) {
 		"an invalid outcome":         {judge(answered(503, "", `{"outcome":"perhaps"}`), 0), "perhaps"},
 		"changes in order":           {func(r *run) { feedFollower(r, "7.2", "7.3") }, ""},
 		"a change is missing":        {func(r *run) { r.load.revs[4] = "x"; feedFollower(r, "7.2", "7.4") }, "nobody got rev 3"},
+		"revs are skipped":           {func(r *run) { r.load.revs[90000001] = `POST /x {"title":"x"}`; feedFollower(r, "7.2", "7.90000001") }, ""},
+		"a change is missing after skipped revs": {func(r *run) {
+			r.load.revs[90000001], r.load.revs[90000002] = "x", "x"
+			feedFollower(r, "7.2", "7.90000002")
+		}, "nobody got rev 90000001"},
 		"a change of another account": {func(r *run) {
 			f := &follower{l: r.load, person: "kim", told: map[uint64]api.Change{}}
 			f.receive("n1", api.Change{ID: "7.2", Rev: 2, Items: []api.BatchChange{{List: listOf("lee", "a")}}})

@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"todod/fsm"
 	"todod/httpapi/api"
 )
 
@@ -134,6 +135,9 @@ func (l *load) missingChange() error {
 	}
 
 	for rev := first + 1; rev <= newest; rev++ {
+		if next := l.nextKnownRev(rev); next-rev >= fsm.MinSkip { // the only voter has restarted
+			rev = next
+		}
 		got := slices.IndexFunc(l.followers, func(f *follower) bool { return f.told[rev].Rev == rev })
 		if got < 0 {
 			return fmt.Errorf("nobody got rev %d %s", rev, l.revs[rev])
@@ -146,6 +150,19 @@ func (l *load) missingChange() error {
 	}
 
 	return nil
+}
+
+// nextKnownRev returns the lowest rev from rev on that was acknowledged or that a follower got. The caller holds all locks.
+func (l *load) nextKnownRev(rev uint64) uint64 {
+	gotIt := func(f *follower) bool { return f.told[rev].Rev == rev }
+	if slices.ContainsFunc(l.followers, gotIt) {
+		return rev
+	}
+	known := slices.Collect(maps.Keys(l.revs))
+	for _, f := range l.followers {
+		known = slices.AppendSeq(known, maps.Keys(f.told))
+	}
+	return slices.Min(slices.DeleteFunc(known, func(other uint64) bool { return other < rev }))
 }
 
 // matchesWrite reports whether the write could have caused the change.

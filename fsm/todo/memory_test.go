@@ -138,6 +138,8 @@ func (m *memory) Trace(num, id, rev uint64) (Trace, bool) {
 	return t, ok
 }
 
+func (m *memory) Skipped(uint64) bool { return false }
+
 func (m *memory) Change(rev uint64) ([]Item, bool) {
 	items, ok := m.changes[rev]
 	return slices.Clone(items), ok

@@ -13,6 +13,9 @@ const undoRounds = 2 * MaxDepth
 // undo reverses a rev, as a normal change with a new rev. It skips entries that were changed again since, and reports
 // them with Changed false. If it skips everything, the undo is refused.
 func (tx *Txn) undo(op *Op, now int64, rev uint64) (Item, Code) {
+	if tx.view.Skipped(op.Rev) {
+		return Item{}, SkippedRev
+	}
 	if op.Rev >= rev { // the rev to undo has not happened yet
 		return Item{}, NoRev
 	}

@@ -66,3 +66,7 @@ var Statuses = map[Code]int{
 	CodeVersion:      http.StatusConflict,
 	CodeInternal:     http.StatusInternalServerError,
 }
+
+// ReasonSkippedRev is the Problem.Reason of a CodeGone for a rev whose change the cluster has lost, as when its only machine is
+// restored from an image. IDs from that time may name other entries now.
+const ReasonSkippedRev = "skipped_rev"

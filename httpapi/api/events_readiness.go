@@ -86,18 +86,3 @@ func (c *Client) askReady(ctx context.Context, node string) *Error {
 	_, err := c.tryNode(ctx, node, call{method: http.MethodGet, path: "/readyz"}, nil, nil)
 	return err
 }
-
-// refusesEventID reports whether a node has refused a stream because its cluster has not reached the id.
-func refusesEventID(err *Error) bool {
-	return err != nil && err.Is(CodeInvalid) && err.Field == "Last-Event-ID"
-}
-
-// goneAfterRollback returns the error of a watch that has delivered changes which the cluster of a node lacks.
-func goneAfterRollback(node string) *Error {
-	return &Error{Addr: node, Problem: Problem{
-		Status:  http.StatusGone,
-		Code:    string(CodeGone),
-		Detail:  "the cluster lacks the last changes of this watch, as after a rollback: read the lists again",
-		Outcome: NotApplied,
-	}}
-}

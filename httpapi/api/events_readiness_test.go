@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"errors"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -78,38 +77,6 @@ func TestWatchLeavesOnlyANodeThatStaysUnready(t *testing.T) {
 			want := c.streams[len(c.streams)-1][:1] + ":1"
 			if got := watcher.nodes[watcher.preferredNode.Load()]; got != want {
 				t.Errorf("%s: the next call goes to %s, want %s", c.name, got, want)
-			}
-		})
-	}
-}
-
-// oldCopyNodes is a transport to an old copy, a, and a member of the cluster, b. The copy has made more revs than the cluster.
-type oldCopyNodes struct{}
-
-func (oldCopyNodes) RoundTrip(r *http.Request) (*http.Response, error) {
-	w := httptest.NewRecorder()
-	if r.URL.Hostname() == "a" {
-		w.Header().Set("Content-Type", "text/event-stream")
-		io.WriteString(w, "id: 7.6\n\n")
-		return w.Result(), nil
-	}
-
-	w.Header().Set("Content-Type", "application/problem+json")
-	w.WriteHeader(http.StatusBadRequest)
-	io.WriteString(w, `{"status":400,"code":"invalid","field":"Last-Event-ID"}`)
-	return w.Result(), nil
-}
-
-// The caller must read the lists again if the cluster refuses an ID of the stream. A wrong ID of its own stays invalid.
-func TestWatchThatLeavesAnOldCopyIsGone(t *testing.T) {
-	for first, want := range map[string]Code{"a:1": CodeGone, "b:1": CodeInvalid} {
-		synctest.Test(t, func(t *testing.T) {
-			var last error
-			for _, err := range client(t, Options{Transport: oldCopyNodes{}}, first, "b:2").Watch(t.Context(), "", "5") {
-				last = err
-			}
-			if !errors.Is(last, want) {
-				t.Errorf("the watch that began at %s ended with %#v, want the code %s", first, last, want)
 			}
 		})
 	}

@@ -11,11 +11,10 @@ import (
 // Watch follows the changes of a list, or of all lists for "". since is the ID of a change or a rev such as
 // Meta.Index; "" starts with the next change. If a node fails, Watch continues at the next one, and every change
 // arrives exactly once. Watch also leaves a node that has been unready for about 15 s, if another is ready.
-// After the changes of a node that was rolled back, it may skip or repeat some of the cluster's.
 //
 // It ends with ctx or with an error. CodeGone means that the changes are no longer kept, or that a restore or a rollback
-// has replaced them: read the lists again, then watch from the Index of that read. CodeUnreachable and similar codes mean that
-// no node answered within the client's patience.
+// (ReasonSkippedRev) has replaced them: read the lists again, then watch from the Index of that read. CodeUnreachable and similar
+// codes mean that no node answered within the client's patience.
 func (c *Client) Watch(ctx context.Context, list, since string) iter.Seq2[Change, error] {
 	if list == "" {
 		return c.watch(ctx, "/v1/events", nil, since)

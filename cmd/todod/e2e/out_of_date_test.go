@@ -28,12 +28,13 @@ func TestE2EOutOfDate_Slow(t *testing.T) {
 	need.Target(t, "slow-test")
 	t.Parallel()
 	for name, story := range map[string]func(*rollbackStory){
-		"clients leave an old copy":  (*rollbackStory).leaveOldCopy,
-		"a watch saw an old copy":    (*rollbackStory).watchOldCopy,
-		"the only machine":           (*rollbackStory).rollBackOnlyMachine,
-		"a member starts over":       (*rollbackStory).startOver,
-		"the voter's folder is kept": func(s *rollbackStory) { s.mergeFolders("n1") },
-		"the other folder is kept":   func(s *rollbackStory) { s.mergeFolders("n2") },
+		"clients leave an old copy":    (*rollbackStory).leaveOldCopy,
+		"a watch saw an old copy":      (*rollbackStory).watchOldCopy,
+		"restarts of the only machine": (*rollbackStory).restartOnlyMachine,
+		"the only machine":             (*rollbackStory).rollBackOnlyMachine,
+		"a member starts over":         (*rollbackStory).startOver,
+		"the voter's folder is kept":   func(s *rollbackStory) { s.mergeFolders("n1") },
+		"the other folder is kept":     func(s *rollbackStory) { s.mergeFolders("n2") },
 	} {
 		for suffix, hasAccounts := range map[string]bool{" without accounts": false, " with accounts": true} {
 			t.Run(name+suffix, func(t *testing.T) {
@@ -210,9 +211,10 @@ func (s *rollbackStory) countWrites(n *node) int {
 	var shown struct {
 		Rev       int
 		Unapplied int `json:"unapplied_writes"`
+		Skipped   int `json:"skipped_revs"`
 	}
 	must(s.t, json.Unmarshal([]byte(s.run("todod recover --show -o json --data "+n.Data, "last_write")), &shown))
-	return shown.Rev + shown.Unapplied
+	return shown.Rev - shown.Skipped + shown.Unapplied
 }
 
 // bringOver runs the manual's lines on the old files of a node, with the addresses of the test.

@@ -39,6 +39,13 @@ func New(code api.Code, format string, args ...any) *Error {
 	return &Error{Code: code, Detail: fmt.Sprintf(format, args...)}
 }
 
+// SkippedRev returns the error for a rev that only lost changes can have had. advice says what to do next.
+func SkippedRev(rev uint64, advice string) *Error {
+	err := New(api.CodeGone, "the cluster has lost the changes up to rev %d, as when a machine is restored from an image: %s", rev, advice)
+	err.Reason = api.ReasonSkippedRev
+	return err
+}
+
 // KindCodes maps the errors of a node to codes.
 var KindCodes = [...]api.Code{
 	nodeerr.NoLeader:    api.CodeNoLeader,

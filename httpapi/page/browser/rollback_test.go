@@ -79,10 +79,15 @@ func (r *rollback) recoverWithNewToDos() {
 	r.stopAndRestoreImage()
 	r.must(exec.Command(todod, "recover", "--yes", "--data", r.image).Run())
 	r.startNode()
+	r.addPastLostRevs()
+	r.b.setOffline(false)
+}
+
+// addPastLostRevs makes more changes than the image has lost.
+func (r *rollback) addPastLostRevs() {
 	for _, title := range []string{"A", "B", "C", "D"} {
 		add(r.t, r.node, "home", title)
 	}
-	r.b.setOffline(false)
 }
 
 // wantHeld checks that the page shows the node's to-dos, and asks about the tick instead of sending it.
@@ -186,6 +191,26 @@ func TestRollbackOfTheOnlyMachine(t *testing.T) {
 			r.b.navigate("/list/home")
 			r.wantHeld("Old", "New")
 		},
+		"a page that was closed, while a program keeps writing": func(r *rollback) {
+			r.stopAndRestoreImage()
+			r.tickLost()
+			r.b.settleBeforeLeaving()
+			devTools(r.b, page.Navigate, page.NavigateParams{URL: "about:blank"})
+			r.b.wait(`location.href === "about:blank"`)
+			r.startNode()
+			r.addPastLostRevs()
+			r.b.navigate("/list/home")
+			r.wantHeld("Old", "A", "B", "C", "D")
+		},
+		"an open page, while a program keeps writing": func(r *rollback) {
+			r.b.setOffline(true)
+			r.tickLost()
+			r.stopAndRestoreImage()
+			r.startNode()
+			r.addPastLostRevs()
+			r.b.setOffline(false)
+			r.wantHeld("Old", "A", "B", "C", "D")
+		},
 		"a tick just before the node returns": func(r *rollback) {
 			r.stopAndRestoreImage()
 			r.b.waitText(".toast.off.on", "No connection")
@@ -193,7 +218,7 @@ func TestRollbackOfTheOnlyMachine(t *testing.T) {
 			r.startNode()
 			r.wantHeld("Old")
 		},
-		"a recovery, after which the revs catch up": func(r *rollback) {
+		"a recovery": func(r *rollback) {
 			r.b.setOffline(true)
 			r.tickLost()
 			r.recoverWithNewToDos()
@@ -207,6 +232,29 @@ func TestRollbackOfTheOnlyMachine(t *testing.T) {
 				story(newRollback(t, hasAccounts))
 			})
 		}
+	}
+}
+
+// An ordinary restart lets the rev jump too, but a waiting tick needs no confirmation.
+func TestRestartIsNoRollback(t *testing.T) {
+	t.Parallel()
+	for name, closesPage := range map[string]bool{"an open page": false, "a page that was closed": true} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			r := newRollback(t, false)
+			r.must(r.node.Stop(t.Context()))
+			r.tickLost()
+			if closesPage {
+				r.b.settleBeforeLeaving()
+				devTools(r.b, page.Navigate, page.NavigateParams{URL: "about:blank"})
+				r.b.wait(`location.href === "about:blank"`)
+			}
+			r.startNode()
+			if closesPage {
+				r.b.navigate("/list/home")
+			}
+			waitStored(t, r.node, "home", "done", "false|true|false|false")
+		})
 	}
 }
 
@@ -301,7 +349,7 @@ func TestRollbackKeepsChangesFromOtherToDos(t *testing.T) {
 	}
 }
 
-// A node that lags shows a lower rev too. The leader does not confirm it, so the page sends its waiting change.
+// A node that lags shows a lower rev too. The cluster has not skipped the page's rev, so the page sends its waiting change.
 func TestLaggingNodeIsNoRollback(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
@@ -313,22 +361,21 @@ func TestLaggingNodeIsNoRollback(t *testing.T) {
 	b.waitSaved(2) // the rows may come before the page knows its position
 	epoch, _, _ := strings.Cut(call(t, node, "GET", "/v1/lists/home/entries/1", nil)["etag"].(string), ".")
 
-	// The proxy refuses streams until the page has read again, because the page may drop the answer to an attempt.
-	// Its stale reads of the position give rev 1.
+	// The proxy refuses streams until the page has asked about its rev, because the page may drop the answer to an attempt.
+	// Its reads of the position give rev 1.
 	b.setOffline(true)
 	b.addLine("Eggs")
 	var confirmed atomic.Bool
 	m.answer(func(w http.ResponseWriter, r *http.Request) bool {
-		asksPosition := r.URL.Path == "/v1/entries" && r.URL.Query().Get("limit") == "1"
 		switch {
+		case r.URL.Path == "/v1/events" && r.Method == http.MethodHead:
+			confirmed.Store(true)
 		case r.URL.Path == "/v1/events" && !confirmed.Load():
 			w.WriteHeader(http.StatusGone)
 			return true
-		case asksPosition && r.URL.Query().Get("consistency") == "stale":
+		case r.URL.Path == "/v1/entries" && r.URL.Query().Get("limit") == "1":
 			w.Header().Set("ETag", `"`+strings.Trim(epoch, `"`)+`.1"`)
 			return true
-		case asksPosition:
-			confirmed.Store(true)
 		}
 		return false
 	})
@@ -339,5 +386,5 @@ func TestLaggingNodeIsNoRollback(t *testing.T) {
 
 	waitStored(t, node, "home", "title", "Milk|Bread|Eggs")
 	b.waitRows("Milk", "Bread", "Eggs")
-	waitFor(t, "the leader was asked: true", func() string { return fmt.Sprint("the leader was asked: ", confirmed.Load()) })
+	waitFor(t, "the node was asked: true", func() string { return fmt.Sprint("the node was asked: ", confirmed.Load()) })
 }

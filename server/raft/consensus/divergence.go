@@ -36,6 +36,8 @@ type divergence struct {
 	g               *Group
 	undecided       atomic.Pointer[Divergence] // nil unless the nodes differ and no majority decides
 	lastAgreedIndex atomic.Uint64              // the last mark at which this node agreed with a majority
+	memberConnected atomic.Bool                // the leader should propose a mark soon
+	wake            chan struct{}              // holds a token when memberConnected was set
 
 	mu         sync.Mutex
 	reported   map[reportKey]machine.Hash // hashes of the others at the current mark or later ones
@@ -63,6 +65,15 @@ func (d *divergence) watch() {
 	}
 }
 
+// requestMark makes this node propose a mark as soon as it leads. A member that has just connected may have another history.
+func (d *divergence) requestMark() {
+	d.memberConnected.Store(true)
+	select {
+	case d.wake <- struct{}{}:
+	default:
+	}
+}
+
 // lastMark returns when this node reached the last mark.
 func (d *divergence) lastMark() time.Time {
 	d.mu.Lock()
@@ -71,7 +82,8 @@ func (d *divergence) lastMark() time.Time {
 }
 
 // compare checks this node's hash of its data against the other members' hashes at the same log index. If a majority
-// agrees on another hash, this node stops permanently. Otherwise it asks until all have answered or time runs out.
+// agrees on another hash, this node stops permanently. Otherwise it asks until all have answered, time runs out
+// or the next mark comes.
 func (d *divergence) compare(own machine.Hash) {
 	deadline := time.Now().Add(min(markTimeout, d.g.cfg.MarkInterval))
 	for {
@@ -83,14 +95,25 @@ func (d *divergence) compare(own machine.Hash) {
 			d.fence(own, hashes)
 			return
 		}
-		if len(hashes) == len(conf.Servers) || time.Now().After(deadline) {
+		if len(hashes) == len(conf.Servers) || time.Now().After(deadline) || d.awaitNewerMark(own) {
 			d.conclude(own, hashes, decided)
 			return
 		}
-		if !tick.Wait(d.g.ctx, markPause) {
+		if d.g.ctx.Err() != nil {
 			return
 		}
 	}
+}
+
+// awaitNewerMark waits up to markPause, and reports whether this node has reached a later mark than that of own.
+func (d *divergence) awaitNewerMark(own machine.Hash) bool {
+	ctx, cancel := context.WithTimeout(d.g.ctx, markPause)
+	defer cancel()
+	_, err := d.g.replica.NextHash(ctx, own.Index)
+	if err != nil {
+		<-ctx.Done() // a halted replica fails at once
+	}
+	return err == nil
 }
 
 // ask sends this node's hash to each member whose hash at that log index is still unknown, and records the answers.

@@ -106,7 +106,7 @@ func Open(cfg Config) (*Group, error) {
 	g.commitPoll = &commitPoll{g: g, changed: make(chan struct{}, 1)}
 	g.peers = newPeerHealth(g)
 	g.readiness.g = g
-	g.divergence = &divergence{g: g, reported: map[reportKey]machine.Hash{}, lastMarkAt: time.Now()}
+	g.divergence = &divergence{g: g, wake: make(chan struct{}, 1), reported: map[reportKey]machine.Hash{}, lastMarkAt: time.Now()}
 
 	if err := g.openFiles(); err != nil {
 		return nil, err

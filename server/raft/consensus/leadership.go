@@ -89,13 +89,17 @@ func (l *Leadership) run() {
 		return
 	}
 	g.cfg.BeforeLeading(l.ctx)
-	if !l.commitFirstCommand() || !l.raiseToMinVersion() {
+	isNewCluster, ok := l.commitFirstCommand()
+	if !ok || !l.raiseToMinVersion() {
 		return
 	}
 
 	l.membersIndex, _ = g.replica.Applied() // all changes of members by earlier leaders are applied now
 	l.raiseFirstVersion()                   // so that a new cluster has the newest rules from its first write on
-	l.stampsTime.Store(true)                // the replica now has the newest time, so log entries can carry one
+	if !isNewCluster && !l.skipRevs() {
+		return
+	}
+	l.stampsTime.Store(true) // the replica now has the newest time, so log entries can carry one
 	l.logTimeChange()
 
 	g.leadership.Store(l) // reads and writes can use it from here on
@@ -114,16 +118,35 @@ func (l *Leadership) awaitClocks() bool {
 	return true
 }
 
-// commitFirstCommand proposes TypeTerm until it is applied. It returns false if the leadership has ended.
-func (l *Leadership) commitFirstCommand() bool {
+// commitFirstCommand proposes TypeTerm until it is applied, and reports whether it was the first of the cluster. ok is false if
+// the leadership has ended.
+func (l *Leadership) commitFirstCommand() (isNewCluster, ok bool) {
+	term := fsm.Term{Node: l.g.id, Epoch: fsm.NewEpoch()}
+	res, ok := l.commit(fsm.NewCommand(fsm.TypeTerm, term.Encode()))
+	return res.Epoch == term.Epoch, ok
+}
+
+// skipRevs lets the rev jump if this node is the only voter, whose folder may be an old image or come from a recovery. It returns
+// false if the leadership has ended.
+func (l *Leadership) skipRevs() bool {
+	skip := fsm.SkipRevs{Random: fsm.NewEpoch()}.Command()
+	if !l.g.isSoleVoter() || l.g.replica.CanPropose(&skip) != nil { // the cluster may be held at an older version
+		return true
+	}
+	_, ok := l.commit(skip)
+	return ok
+}
+
+// commit proposes a command until it is applied. ok is false if the leadership has ended.
+func (l *Leadership) commit(cmd machine.Command) (res fsm.Result, ok bool) {
 	for l.ctx.Err() == nil {
-		_, err := l.propose(l.ctx, fsm.TypeTerm, fsm.Term{Node: l.g.id, Epoch: fsm.NewEpoch()}.Encode())
-		if err == nil {
+		var err error
+		if res, err = l.Propose(l.ctx, cmd); err == nil {
 			break
 		}
 		tick.Wait(l.ctx, 10*time.Millisecond)
 	}
-	return l.ctx.Err() == nil
+	return res, l.ctx.Err() == nil
 }
 
 // startJobs starts the background tasks that end with the leadership.
@@ -194,12 +217,17 @@ func (l *Leadership) Propose(ctx context.Context, cmd machine.Command) (fsm.Resu
 	}
 }
 
-// proposeMarks makes the nodes compare their hashes at regular intervals, also across leader changes.
+// proposeMarks makes the nodes compare their hashes at regular intervals, also across leader changes, and when a member connects.
 func (l *Leadership) proposeMarks() {
-	due := func() time.Duration { return time.Until(l.g.divergence.lastMark().Add(l.g.cfg.MarkInterval)) }
-	for tick.Wait(l.ctx, max(due(), time.Second)) {
-		if due() <= 0 { // lastMark lags a moment behind a proposal
-			_, _ = l.propose(l.ctx, machine.TypeMark, nil) // the loop retries
+	d := l.g.divergence
+	due := func() time.Duration { return time.Until(d.lastMark().Add(l.g.cfg.MarkInterval)) }
+	// The pause gathers the members that connect together. Also, lastMark lags a moment behind a proposal.
+	for tick.WaitOr(l.ctx, due()-time.Second, d.wake) && tick.Wait(l.ctx, time.Second) {
+		if !d.memberConnected.Swap(false) && due() > 0 {
+			continue
+		}
+		if _, err := l.propose(l.ctx, machine.TypeMark, nil); err != nil {
+			d.requestMark()
 		}
 	}
 }

@@ -54,6 +54,9 @@ const (
 	// maxClockOffset is how far a clock may be off the median of the voters, and still agree with it. A time server keeps
 	// clocks within a fraction of that.
 	maxClockOffset = 10 * time.Second
+	// maxRevsAhead is how far above the newest rev a read may ask for one that is still to come.
+	maxRevsAhead = 10_000
+
 	// markTimeout is how long a node polls the others for their hashes at a mark. Lagging nodes reach the mark late.
 	markTimeout = 10 * time.Second
 	markPause   = 250 * time.Millisecond

@@ -327,6 +327,10 @@ func (h *peerHealth) onPong(p *peerState, reply pong, identity peer.Identity, ro
 		h.g.port.Only(p.id, boot, previousBoot)
 	}
 
+	if previousBoot != boot || wasDown {
+		h.g.divergence.requestMark()
+	}
+
 	h.g.cfg.Heard(p.id, wasDown)
 	if wasDown {
 		h.g.cfg.Event(events.NodeUp, p.id, h.g.raft.CurrentTerm())

@@ -131,6 +131,7 @@ type folderJSON struct {
 
 	LastWrite       time.Time `json:"last_write,omitzero"`
 	UnappliedWrites int       `json:"unapplied_writes,omitempty"` // in the log, and not counted in rev
+	SkippedRevs     uint64    `json:"skipped_revs,omitempty"`     // counted in rev, but no writes
 	OlderThan       string    `json:"older_than,omitempty"`       // see datadir.State
 
 	lost string // the lost entries and files in words
@@ -166,6 +167,7 @@ func folderJSONOf(folder *offline.Info) folderJSON {
 		OlderThan: folder.OlderThan,
 	}
 	report.LastWrite, report.UnappliedWrites = folder.LastWrite()
+	report.SkippedRevs = folder.Replica.SkippedRevs
 
 	for _, m := range folder.Servers {
 		id := string(m.ID)
@@ -210,6 +212,9 @@ func (t *folderJSON) table() [][]string {
 // lastWriteText says when the folder's lists were last changed, and how many writes the folder has.
 func (t *folderJSON) lastWriteText() string {
 	text := fmt.Sprintf("rev %d", t.Rev)
+	if t.SkippedRevs > 0 { // the revs of two folders cannot be compared then
+		text = fmt.Sprintf("number %d", t.Rev-t.SkippedRevs)
+	}
 	if t.UnappliedWrites > 0 {
 		text += fmt.Sprintf(" and %d more in the log", t.UnappliedWrites)
 	}

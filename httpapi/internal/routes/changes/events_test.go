@@ -95,7 +95,7 @@ func TestStreamStartPosition(t *testing.T) {
 		w.Do("GET", path+"?since=8.1", "").Problem(api.CodeGone, "", "restore", "Todod-Index")
 		w.Do("HEAD", path+"?since=8.1", "").Want(410, "")
 		w.Do("GET", path+"?since=4", "").Problem(api.CodeInvalid, "", "must not be above 3")
-		w.Do("GET", path+"?since=7.18446744073709551615", "").Problem(api.CodeInvalid, "", "must not be above 3")
+		w.Do("GET", path+"?since=7.18446744073709551615", "").Problem(api.CodeGone, "", "has lost the changes")
 		w.Do("GET", path+"?since=1&since=1", "").Problem(api.CodeInvalid, "")
 		w.Do("POST", path, "{}").Want(405, "")
 	}

@@ -18,9 +18,10 @@ import {
   canResumeFrom,
   dropEntries,
   initStore,
+  isSkipped,
   lastEventId,
   loadSnapshot,
-  noticeRollback,
+  markRollback,
   readAll,
   readDone,
   readLists,
@@ -95,7 +96,7 @@ async function fromDocument(isWanted: () => boolean): Promise<Rest> {
   if (saved) setLastEventId(saved.last);
   const rest = saved ? newLists(saved) : readAll;
   const unused = saved ? undefined : await copy; // the stream does not start from it, and so cannot reveal a rollback
-  await resumeQueue(unused && insist(() => noticeRollback(position, unused.last)));
+  await resumeQueue(unused && insist(async () => (await isSkipped(unused.last, position)) && markRollback()));
   return () => resumed.then(() => rest());
 }
 
