@@ -124,14 +124,14 @@ func TestSlowUploadGoesOn(t *testing.T) {
 	}
 	devTools(b, network.Enable, network.EnableParams{})
 	limit(50e3)
-	b.attach("plan.png", plainPNG(t, 400, 300)+strings.Repeat(" ", 1e6))
+	b.attach("plan.txt", strings.Repeat(" ", 1e6))
 	const share = `document.querySelector(".waits progress")?.value`
 	b.wait(share + ` > 0`)
 	link.hangForAWhile(t)
 	b.wait(share + ` > ` + b.eval(share) + ` + 0.3 || !document.querySelector(".waits")`) // 6 s, longer than a silent one may take
 	b.saveScreenshot("progress")
 	limit(-1)
-	waitThread(t, node, "home/entries/1", "plan.png")
+	waitThread(t, node, "home/entries/1", "plan.txt")
 	if got := link.uploads.Load(); got != 1 {
 		t.Errorf("the upload began %d times", got)
 	}

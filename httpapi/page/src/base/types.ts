@@ -74,6 +74,7 @@ export interface List {
   tz_chosen?: boolean;
   zone?: string; // tz, or else the owner's
   shared?: boolean;
+  linked?: boolean;
   owner?: string; // set on another user's list, whose name is OWNER/NAME
   may?: "read" | "write" | "own"; // the user's access to a shared list
   deleted?: string;

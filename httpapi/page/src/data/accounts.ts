@@ -3,7 +3,8 @@
 import { dbGet, dbPut } from "../base/storage.ts";
 import { effect, type Signal, signal, untrack } from "../base/view.ts";
 import { get } from "./client.ts";
-import { accounts } from "./names.ts";
+import { accounts, nameHandlers } from "./names.ts";
+import { isAdmin } from "./role.ts";
 import { signedInAs } from "./session.ts";
 import { connected } from "./stream.ts";
 
@@ -14,6 +15,7 @@ export interface Person {
   display_name?: string;
   invited?: boolean;
   newcomer?: boolean;
+  unconfirmed_targets?: number;
 }
 
 /** All people, removed ones too, the oldest account first. */
@@ -36,12 +38,32 @@ export async function readPeople(): Promise<void> {
   const reply = await get<{ people: Person[] }>("/v1/people");
   if (read !== reads) return;
   show(reply.people.sort((a, b) => Date.parse(a.since) - Date.parse(b.since)));
+  const own = me();
+  if (own) isAdmin.set(own.role === "admin");
   await dbPut("picture", "people", people());
 }
 
-/** keepPeople shows the saved people, and reads them whenever the page connects. A new name makes no event. */
+/** refreshPeople reads all people if the page is in view. A failure leaves the old ones. */
+export function refreshPeople(): void {
+  if (!document.hidden) untrack(readPeople).catch(() => {});
+}
+
+/**
+ * keepPeople shows the saved people. Accounts change without an event, so it reads them whenever the page connects or comes
+ * into view, and once for each unknown name.
+ */
 export async function keepPeople(): Promise<void> {
   const saved = await dbGet<Person[]>("picture", "people");
   if (Array.isArray(saved) && !reads) show(saved);
   effect(() => void (connected() && untrack(readPeople).catch(() => {})));
+  document.addEventListener("visibilitychange", () => connected() && refreshPeople());
+
+  const asked = new Set<string>();
+  let timer = 0;
+  nameHandlers.unknown = (name) => {
+    if (!untrack(people).length || !reads || asked.has(name)) return;
+    asked.add(name);
+    clearTimeout(timer);
+    timer = window.setTimeout(refreshPeople, 100);
+  };
 }

@@ -13,14 +13,20 @@ export interface Account {
 /** The known accounts, in their order. */
 export const accounts: Signal<Account[]> = signal<Account[]>([]);
 
+/** unknown is called when the page shows a name that is not among the accounts. */
+export const nameHandlers: { unknown(account: string): void } = { unknown() {} };
+
 /** isPresent is false for a removed person, who remains the owner of their lists in the API. */
 export const isPresent = (account: string): boolean => !accounts().find(({ name }) => name === account)?.removed;
 
 const capitalized = (text: string): string => text.replace(/^./u, (first) => first.toUpperCase());
 
 /** displayName returns the display name of an account. The default is the account name with a capital letter. */
-export const displayName = (account: string): string =>
-  accounts().find(({ name }) => name === account)?.display || capitalized(account);
+export function displayName(account: string): string {
+  const known = accounts().find(({ name }) => name === account);
+  if (account && !known) nameHandlers.unknown(account);
+  return known?.display || capitalized(account);
+}
 
 /** namesText is "Ann and Tom". The first ListFormat takes 2 ms to make, so one name gets none. */
 export const namesText = (all: string[]): string =>

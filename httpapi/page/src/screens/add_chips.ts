@@ -11,7 +11,7 @@ import { lists, mayWrite } from "../data/store.ts";
 import { setUsualList, usualList } from "../data/usual_list.ts";
 import { listDot, listTitle } from "../ui/row.ts";
 import { sectionNames } from "../ui/section_edits.ts";
-import { isShared } from "../ui/sharing.ts";
+import { hasLink, isShared } from "../ui/sharing.ts";
 import type { When } from "../ui/when_words.ts";
 import type { Draft } from "./add_draft.ts";
 import { peopleFor } from "./add_options.ts";
@@ -180,7 +180,7 @@ function listChip(draft: Draft): HTMLElement {
   const select = listMenu(draft);
   const passed = passedOption(select, () => draft.list());
   const readers = (): string => {
-    if (isShared(draft.list())) return t.shared;
+    if (isShared(draft.list()) || hasLink(draft.list())) return t.shared;
     return orderedLists().some((l) => isShared(l.name)) ? words.onlyYou : "";
   };
   return h(

@@ -20,6 +20,7 @@ import { keepLastScreen } from "./last_screen.ts";
 import { showLostTargets } from "./lost_targets.ts";
 import { showReminderCards } from "./reminder_card.ts";
 import { offerRowButtons } from "./row_buttons.ts";
+import { showUnconfirmedTargets } from "./unconfirmed_targets.ts";
 
 /** needsSteps reports whether the user is a newcomer, or has a default reminder that no target gets. */
 async function needsSteps(): Promise<boolean> {
@@ -53,6 +54,7 @@ export function speakUp(followers: ((item: Item) => void)[]): void {
   void until(() => ringing().length > 0).then(showReminderCards);
   void until(() => Boolean(preferences().targets_lost)).then(showLostTargets);
   if (!signedInAs()) return;
+  void until(() => Boolean(me()?.unconfirmed_targets)).then(showUnconfirmedTargets);
   followers.push(followNews);
   void keepNews();
   void greet();

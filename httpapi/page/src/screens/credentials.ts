@@ -1,9 +1,10 @@
 // The user's sessions and API tokens.
 
-import { dayAt, shortDay } from "../base/dates.ts";
+import { dayAt, fullDay, shortDay } from "../base/dates.ts";
 import { each, h, signal } from "../base/view.ts";
 import { problemText } from "../data/problems.ts";
 import { requestWithCookie } from "../data/session.ts";
+import { listTitle } from "../ui/row.ts";
 import { toast } from "../ui/toast.ts";
 
 const t = TEXTS("credentials");
@@ -15,6 +16,9 @@ interface Credential {
   name: string;
   token: boolean;
   read_only?: boolean;
+  lists?: string[];
+  purpose?: "backup" | "metrics";
+  ends?: string;
   since: string;
   used: string;
   current?: boolean;
@@ -24,7 +28,15 @@ interface Credential {
 function describe(c: Credential): string {
   if (c.current) return t.thisBrowser;
   const say = c.used !== c.since ? t.lastUsed : c.token ? t.created : t.signedIn;
-  return say(shortDay(dayAt(c.used))) + (c.read_only ? `, ${t.onlyReads}` : "");
+  return [say(shortDay(dayAt(c.used))), ...(c.token ? limitsOf(c) : [])].join(" · ");
+}
+
+/** limitsOf says what a token may use, and when it ends. */
+function limitsOf(c: Credential): string[] {
+  const end = c.ends ? t.until(fullDay(dayAt(c.ends))) : t.untilIdle;
+  if (c.purpose) return [t.purposes[c.purpose], end];
+  const lists = c.lists ? t.onlyLists(c.lists.map(listTitle).join(", ")) : t.allLists;
+  return c.read_only ? [lists, t.onlyReads, end] : [lists, end];
 }
 
 export interface Credentials {
@@ -32,8 +44,8 @@ export interface Credentials {
   list(kind: "sessions" | "tokens"): HTMLElement;
 }
 
-/** readCredentials starts to read the user's sessions and tokens. */
-export function readCredentials(): Credentials {
+/** readCredentials starts to read the user's sessions and tokens. ended gets the id of each one that the user ends. */
+export function readCredentials(ended?: (id: string) => void): Credentials {
   const all = signal<Credential[]>([]);
   const report = (error: unknown): void => toast(problemText(error));
   let reads = 0;
@@ -44,10 +56,15 @@ export function readCredentials(): Credentials {
     }, report);
   };
   const item = (c: Credential): HTMLElement => {
-    const end = (): void => void requestWithCookie("DELETE", `/v1/tokens/${c.id}`).then(reload, report);
+    const forget = (): Promise<void> => {
+      ended?.(c.id);
+      return reload();
+    };
+    const end = (): void => void requestWithCookie("DELETE", `/v1/tokens/${c.id}`).then(forget, report);
     const button =
       !c.current && h("button", { class: "link", "aria-label": `${t.end}: ${c.name}`, onclick: end }, t.end);
-    return h("li", {}, h("span", { dir: "auto" }, c.name), h("small", {}, describe(c)), button);
+    const about = h("div", { class: "grow" }, h("div", { dir: "auto" }, c.name), h("small", {}, describe(c)));
+    return h("li", {}, about, button);
   };
   void reload();
   return {

@@ -14,7 +14,7 @@ import { countIn, countInAll, filterLinks, sharedMark } from "../ui/list_links.t
 import { noAccountsNote } from "../ui/no_accounts.ts";
 import { listDot, listTitle } from "../ui/row.ts";
 import { foldSummary, type ScreenSpec, scroller } from "../ui/screen.ts";
-import { isShared } from "../ui/sharing.ts";
+import { followLinks, hasLink, isShared } from "../ui/sharing.ts";
 import { countMine, mineTitle } from "./mine.ts";
 
 const text = TEXTS("lists");
@@ -26,11 +26,12 @@ const overdue = computed(() =>
   ),
 );
 
-/** listRow returns a link to a list. Its second line is the overdue count, else the first to-dos or "Only you". */
+/** listRow returns a link to a list. Its second line is the overdue count, else who can read it, or its first to-dos. */
 export function listRow(list: string): HTMLElement {
   const late = (): number => overdue().get(list)?.length ?? 0;
   const summary = (): string => {
     if (late()) return text.overdue(late());
+    if (hasLink(list)) return text.linked;
     if (signedInAs() && !isShared(list)) return text.onlyYou;
     const first = inOrder(openIn(list).filter((e) => !e.parent)).slice(0, 3);
     return first.map((e) => e.title).join(", ");
@@ -63,6 +64,7 @@ function listsThatAre(archived: boolean): [node: HTMLElement, count: () => numbe
 }
 
 export function listsScreen(): ScreenSpec {
+  followLinks();
   const rows = scroller();
   const [[current], [archived, countArchived]] = [listsThatAre(false), listsThatAre(true)];
   const mine = h("a", { href: "/mine" }, icon("person"), h("span", {}, mineTitle), h("b", {}, countMine));

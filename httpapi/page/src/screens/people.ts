@@ -1,7 +1,7 @@
 // The screen on which admins invite people, reset passwords and remove accounts.
 
 import { each, h } from "../base/view.ts";
-import { type Person, people, readPeople } from "../data/accounts.ts";
+import { type Person, people, readPeople, refreshPeople } from "../data/accounts.ts";
 import { displayName } from "../data/names.ts";
 import { problemText } from "../data/problems.ts";
 import { isAdmin } from "../data/role.ts";
@@ -22,6 +22,8 @@ const t = TEXTS("people");
 
 type Change = (person: Person, method: string, suffix: string, body?: object) => Promise<void>;
 
+const report = (error: unknown): void => toast(problemText(error));
+
 function personRow(p: Person, change: Change): HTMLElement {
   const own = p.name === signedInAs();
   const facts = [p.invited && t.invited, (!p.invited || p.role === "admin") && t.roles[p.role], own && t.you];
@@ -36,22 +38,27 @@ function personRow(p: Person, change: Change): HTMLElement {
   if (own || p.role === "dismissed") return row;
   const button = (text: string, onclick: () => unknown, kind = ""): HTMLElement =>
     h("button", { class: `link ${kind}`, "aria-label": `${text}: ${p.name}`, onclick }, text);
-  const asking = (text: string, question: string, does: string, act: () => unknown): HTMLElement =>
-    button(text, () => askFirst(question, does, text, act));
   const name = displayName(p.name);
   const remove = async (): Promise<void> => {
     const note = (): string => `${toDosNote(p.name)}\n\n${t.removeDoes}`; // to-dos may still be loading
     if (await ask(t.removeAsk(name), note, t.remove, "late")) await change(p, "DELETE", "");
   };
+  const makeAdmin = (): Promise<void> => change(p, "PATCH", "", { role: "admin" });
+  const resetIfAgreed = (): void => askFirst(t.resetAsk(name), t.resetDoes, t.reset, () => change(p, "POST", "/reset"));
+  const newLink = async (): Promise<void> => {
+    // The row may be old. For somebody who has joined meanwhile, a new link is a reset.
+    const latest = await requestWithCookie<{ people: Person[] }>("GET", "/v1/people");
+    if (latest.people.find((other) => other.name === p.name)?.invited) return change(p, "POST", "/reset");
+    refreshPeople();
+    resetIfAgreed();
+  };
   const actions = h(
     "div",
     {},
-    p.invited
-      ? button(t.newLink, () => change(p, "POST", "/reset"))
-      : asking(t.reset, t.resetAsk(name), t.resetDoes, () => change(p, "POST", "/reset")),
+    p.invited ? button(t.newLink, () => newLink().catch(report)) : button(t.reset, resetIfAgreed),
     p.role === "admin"
       ? button(t.makeMember, () => change(p, "PATCH", "", { role: "member" }))
-      : asking(t.makeAdmin, t.adminAsk(name), t.adminDoes, () => change(p, "PATCH", "", { role: "admin" })),
+      : button(t.makeAdmin, () => askFirst(t.adminAsk(name), t.adminDoes, t.makeAdmin, makeAdmin)),
     button(t.remove, remove, "late"),
   );
   row.append(actions);
@@ -62,7 +69,6 @@ export function screen(): ScreenSpec {
   if (!signedInAs()) return settingsScreen("people", t.title, firstAccount(), whileLocal());
   if (!isAdmin()) return settingsScreen("people", t.title, h("p", {}, t.onlyAdmins));
   const links = h("div"); // each stays until it is void, because it is shown only once
-  const report = (error: unknown): void => toast(problemText(error));
   const reload = (): Promise<void> => readPeople().catch(report);
   const dropLink = (name: string): void => links.querySelector(`[data-person="${CSS.escape(name)}"]`)?.remove();
   const showLink = (link: Link): void => {

@@ -1,12 +1,14 @@
 // The screen that connects a phone: to this page, or to an app that speaks CalDAV.
 
 import { type Child, h, type Signal, signal } from "../base/view.ts";
+import { orderedLists } from "../data/preferences.ts";
 import { requestWithCookie, signedInAs } from "../data/session.ts";
 import { clusterURL, ownAuthority, readCluster } from "../ui/cluster.ts";
 import { renderKeyed, type ScreenSpec } from "../ui/screen.ts";
 import { copyable, isLocal, qrCode } from "./copy.ts";
 import { onlyReads, readCredentials } from "./credentials.ts";
 import { requestForm } from "./forms.ts";
+import { chosenLists, listChoice } from "./list_choice.ts";
 import { feedSection } from "./public_links.ts";
 import { section, settingsScreen } from "./settings.ts";
 import { homeSteps, setupCommand } from "./setup_step.ts";
@@ -46,16 +48,21 @@ function davSettings(token: Signal<string>): HTMLElement {
 function appSection(): HTMLElement {
   const token = signal("");
   if (!signedInAs()) return section(t.app, h("p", {}, t.noAccounts), davSettings(token));
-  const credentials = readCredentials();
+  let shownID = "";
+  const credentials = readCredentials((id) => id === shownID && token.set(""));
   const name = h("input", { "aria-label": t.tokenFor, placeholder: t.tokenFor, autocomplete: "off" });
   const readOnly = h("input", { type: "checkbox" });
   const create = async (): Promise<void> => {
-    const body = { name: name.value.trim(), read_only: readOnly.checked };
+    const lists = chosenLists(form);
+    const body = { name: name.value.trim(), read_only: readOnly.checked, ...(lists.length > 0 && { lists }) };
     if (!body.name || new Blob([body.name]).size > maxTokenName) throw t.tokenName;
-    token.set((await requestWithCookie<{ token: string }>("POST", "/v1/tokens", body)).token);
+    const made = await requestWithCookie<{ id: string; token: string }>("POST", "/v1/tokens", body);
+    shownID = made.id;
+    token.set(made.token);
     void credentials.reload();
   };
-  const form = requestForm(t.createToken, create, name, h("label", { class: "check" }, readOnly, onlyReads));
+  const choice = listChoice(t.tokenLists, () => orderedLists().flatMap((l) => (l.archived ? [] : l.name)));
+  const form = requestForm(t.createToken, create, name, choice, h("label", { class: "check" }, readOnly, onlyReads));
   return section(t.app, h("p", {}, t.appHelp), davSettings(token), form, credentials.list("tokens"));
 }
 

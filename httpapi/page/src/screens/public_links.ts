@@ -5,6 +5,7 @@ import { t } from "../base/messages.ts";
 import { type Child, each, h, signal } from "../base/view.ts";
 import { orderedLists, preferences } from "../data/preferences.ts";
 import { requestWithCookie, signedInAs } from "../data/session.ts";
+import { readLists } from "../data/store.ts";
 import { listTitle } from "../ui/row.ts";
 import { renderKeyed } from "../ui/screen.ts";
 import { sheet } from "../ui/sheet.ts";
@@ -31,10 +32,11 @@ interface Editor {
   button: string;
   options(): object;
   about(item: Secret): (string | false | undefined)[];
+  changed?(): void;
 }
 
 /** editor lists, makes and revokes the links or feeds below a path. */
-function editor({ path, name, fields, button, options, about }: Editor): HTMLElement[] {
+function editor({ path, name, fields, button, options, about, changed }: Editor): HTMLElement[] {
   const [all, made] = [signal<Secret[]>([]), signal<{ id: string; link: string } | undefined>(undefined)];
   const job = task();
   let reads = 0;
@@ -47,11 +49,13 @@ function editor({ path, name, fields, button, options, about }: Editor): HTMLEle
     const chosen = name.value.trim() || name.placeholder;
     made.set(await requestWithCookie("POST", path, { name: chosen, ...options() }));
     name.value = "";
+    changed?.();
     await load();
   };
   const end = async ({ id }: Secret) => {
     await requestWithCookie("DELETE", `${path}/${id}`);
     if (made()?.id === id) made.set(undefined);
+    changed?.();
     await load();
   };
   const rows = h("ul", { class: "secrets" });
@@ -109,6 +113,7 @@ export function linksDialog(list: string): void {
     button: text.makeLink,
     options: () => ({ days: Number(days.value), notes: notes.checked }),
     about: (link) => [link.ends && text.until(fullDay(dayAt(link.ends))), link.notes && text.withNotes],
+    changed: () => void readLists().catch(() => {}), // a list says whether it has a link, and that makes no event
   });
   const title = text.links(listTitle(list));
   const body = h("div", { class: "settings controls" }, h("p", { class: "soft" }, text.linksHelp), ...parts);

@@ -2,6 +2,7 @@
 
 import { t } from "../base/messages.ts";
 import { h, signal } from "../base/view.ts";
+import { isAdmin } from "../data/role.ts";
 import type { Route } from "../data/route.ts";
 import { outdated } from "../ui/on_demand.ts";
 import { renderKeyed, renderScreen, type ScreenSpec, scroller } from "../ui/screen.ts";
@@ -41,7 +42,7 @@ export function screenOnDemand(at: Route): HTMLElement[] | undefined {
   const sheet = h("div", { class: "sheet", "aria-busy": () => String(state() === "") });
   renderKeyed(
     sheet,
-    () => String(state()),
+    () => `${isAdmin()} ${state()}`, // several screens depend on the role
     () => {
       const now = state();
       return renderScreen(typeof now === "string" ? placeholder(now) : now());
