@@ -81,14 +81,14 @@ func TestPeopleScreenFollowsAccounts(t *testing.T) {
 	ann.wait(`document.querySelector('[aria-label="Reset password: tom"]') && !document.querySelector(".handover")`)
 
 	// The reply to an invitation is lost. The account shows, and a new link needs no question.
-	ann.eval(`{
+	ann.eval(`(() => {
 		const plain = fetch;
 		window.fetch = async (url, init) => {
 			const reply = await plain(url, init);
 			if (init?.method === "POST" && String(url).endsWith("/v1/people")) throw new TypeError("lost");
 			return reply;
 		};
-	}`)
+	})()`)
 	ann.retype(".invite input", "sam")
 	ann.tapOn(`[aria-label="New link: sam"]`)
 	ann.waitText(".handover", "Send this link to Sam")
