@@ -33,7 +33,7 @@ func (v *View) addOwnersZone(l *todo.List) {
 	}
 }
 
-// FollowsCaller reports whether a list takes the time zone that the view's principal sends with a change.
+// FollowsCaller reports whether a list moves along when the view's principal moves to another time zone.
 func (v *View) FollowsCaller(list string) bool {
 	defer v.guard(debug.SetPanicOnFault(true))
 	l := v.list(list)
@@ -43,6 +43,40 @@ func (v *View) FollowsCaller(list string) bool {
 func (v *View) takesZoneOf(a *actor, stored string, l *todo.List) bool {
 	owner, _ := a.owner(stored)
 	return owner == a.personID() && (!v.meta.has(rule.StoredZones) || !l.KeepsZone(v.rows.isShared(l.Num)))
+}
+
+// ZoneAfter returns the time zone of a list after the view's principal has changed it from the zone sent. It is "" for none.
+func (v *View) ZoneAfter(list, sent string) string {
+	defer v.guard(debug.SetPanicOnFault(true))
+	l, isOwn := v.listWithOwnersZone(list)
+	switch {
+	case isOwn && v.viewer.follows(rule.ListsKeepZone):
+		return l.ZoneAfter(sent)
+	case v.FollowsCaller(list):
+		return cmp.Or(sent, l.Zone())
+	}
+	return l.Zone()
+}
+
+// SentZone returns the zone that Apply gives a time without one, if the view's principal sends it from the zone sent.
+func (v *View) SentZone(list, sent string) string {
+	defer v.guard(debug.SetPanicOnFault(true))
+	l, isOwn := v.listWithOwnersZone(list)
+	if !isOwn || !v.viewer.follows(rule.ListsKeepZone) {
+		return ""
+	}
+	return l.SentZone(sent, v.rows.isShared(l.Num))
+}
+
+// listWithOwnersZone returns a list, and whether the view's principal owns it. If so, OwnerTZ is set even if the list has a zone.
+func (v *View) listWithOwnersZone(name string) (l todo.List, isOwn bool) {
+	l = v.list(name)
+	stored := v.Stored(name)
+	if owner, _ := v.viewer.owner(stored); owner != v.viewer.personID() {
+		return l, false
+	}
+	l.OwnerTZ = v.rows.ownerTZ(stored, v.meta.First)
+	return l, true
 }
 
 // ownedNames returns the stored names of a person's lists, without those in the trash.
@@ -73,9 +107,23 @@ func (r *Replica) storeZone(l todo.List, zone string) {
 func (r *Replica) storeSharedZonesOf(owner, zone string) {
 	for _, name := range r.rows().ownedNames(owner, r.meta.First) {
 		if l := r.rows().list(name); r.rows().isShared(l.Num) {
-			r.storeZone(l, zone)
+			r.storeSharedZone(l, zone)
 		}
 	}
+}
+
+// storeSharedZone stores the zone that the owner has had so far in a shared list that goes by it. If that is UTC, it counts as
+// chosen. Otherwise the list would take the owner's new zone with the next write.
+func (r *Replica) storeSharedZone(l todo.List, zone string) {
+	more := l.More.Get()
+	if !r.follows(rule.ListsKeepZone) || !todo.IsUTC(zone) || more.HasZone() {
+		r.storeZone(l, zone)
+		return
+	}
+	more.TZ = cmp.Or(more.TZ, zone)
+	more.TZChosen = true
+	l.More = &more
+	r.storeList(&l)
 }
 
 // storeSharedZones stores the owner's time zone in shared lists that have none. No alarm moves.
@@ -125,8 +173,7 @@ func (v *View) addZones(m *Message) {
 		l.OwnerTZ = v.rows.ownerTZ(storedName, v.meta.First)
 		reminder.ListTZ = strings.Clone(l.Zone())
 		reminder.ReaderTZ = v.preference(recipient.id, TimeZone)
-		// If the recipient's own list takes its zone from their devices, that zone says where they are now, while the
-		// preference does not change on a trip. An owner without a preference gets the list's zone too.
+		// The recipient reads a private list by the clock in which it rings. So does an owner without a preference.
 		owner, _ := recipient.owner(storedName)
 		ownerWithoutZone := owner == recipient.id && reminder.ReaderTZ == ""
 		if v.takesZoneOf(&recipient, storedName, &l) || ownerWithoutZone {

@@ -44,6 +44,7 @@ func goldenZones(n *node) {
 	n.do(fromZone(berlin, "zia", timedOp("private", "")), fromZone(berlin, "zia", moveToListOp("private", 3, "chosen")))
 	n.do(as("zed", shareOp("none", "zia", todo.Read)))
 	n.account(hashOf("zed"), Preference{TimeZone, berlin})
+	n.do(fromZone("UTC", "zed", timedOp("new", "")))
 }
 
 // wantZone checks the stored zone of a list of the first person.
@@ -60,11 +61,12 @@ func (n *node) undoAs(name string, rev uint64) todo.Code {
 	return n.do(as(name, todo.Op{Kind: todo.Undo, Rev: rev}))[0].Code
 }
 
-// Ann travels from New York to Berlin. A list that she writes to takes her new time zone, unless it is shared or she has
+// Ann travels from New York to Berlin. Up to version 8, a list that she writes to takes her new time zone, unless it is shared or she has
 // chosen its zone.
 func TestOnlyPrivateListsFollowTheirOwner(t *testing.T) {
 	t.Parallel()
-	n := newCurrentNode(t)
+	n := newNode(t)
+	n.do(versionCommand(8))
 	n.addPeople("ann", "eve")
 	n.do(fromZone(newYork, "ann", addOp("shared", "a"), addOp("private", "a"), addOp("chosen", "a")))
 	n.do(as("ann", shareOp("shared", "eve", todo.Write)), as("ann", zoneOp("chosen", tokyo)))
@@ -112,6 +114,10 @@ func TestMovedTimeKeepsItsInstant(t *testing.T) {
 		{4, "ann/home", "ann/work", "", ""}, // both lists are in Berlin
 		{4, "mine", "old", "", ""},          // last written from Tokyo, but her private lists follow her
 		{3, "mine", "ann/home", "", ""},
+		{9, "mine", "ann/home", "", newYork},
+		{9, "ann/home", "new", "", berlin},
+		{9, "mine", "new", "", ""},
+		{9, "mine", "old", "", newYork}, // that list stays in Tokyo
 	} {
 		for _, kind := range []todo.Kind{todo.Move, todo.Copy} {
 			n := newNode(t)

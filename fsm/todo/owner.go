@@ -124,7 +124,7 @@ func (tx *Txn) share(op *Op, rev uint64) (Item, Code) {
 
 	tx.createIfMissing(&list)
 	if op.May != NoRight {
-		tx.storeOwnersZone(&list) // a shared list no longer follows its owner's travels, so it needs its own zone
+		tx.storeOwnersZone(&list) // a shared list stays when its owner moves, so it needs its own zone
 	}
 	list.Rev = rev
 	tx.setList(list)

@@ -13,8 +13,10 @@ type Preferences struct {
 	RemindAt string `json:"remind_at,omitempty"`
 	// SummaryAt is the time of day, as 15:04 in TZ, of the person's daily summary. "" means none.
 	SummaryAt string `json:"summary_at,omitempty"`
-	// TZ is the IANA name of the time zone for the person's own lists that have none. "" means UTC.
+	// TZ is the IANA name of the person's time zone, which their lists without one take. "" means UTC.
 	TZ string `json:"tz,omitempty"`
+	// MovedLists is the number of lists that have moved to TZ. Only the answer to a patch that sets the zone has it.
+	MovedLists *int `json:"moved_lists,omitempty"`
 	// DefaultRemind is the reminder that typed to-dos with a time get, as in -PT15M. "" means none.
 	DefaultRemind string `json:"default_remind,omitempty"`
 	// NewsSeen is the time, in RFC 3339, of the newest item of News that the person has seen. "" means none.
@@ -37,7 +39,8 @@ type PreferencesPatch struct {
 	Filters   *[]NamedFilter `json:"filters,omitempty"`
 	RemindAt  *string        `json:"remind_at,omitempty"`
 	SummaryAt *string        `json:"summary_at,omitempty"`
-	TZ        *string        `json:"tz,omitempty"`
+	TZ        *string        `json:"tz,omitempty"`       // also moves the person's private lists, unless their zone was chosen
+	FirstTZ   *string        `json:"first_tz,omitempty"` // sets TZ if the person has none, and moves only lists without a zone
 
 	DefaultRemind *string `json:"default_remind,omitempty"`
 	NewsSeen      *string `json:"news_seen,omitempty"`
@@ -70,7 +73,13 @@ func (c *Client) Preferences(ctx context.Context) (Preferences, error) {
 	return get[Preferences](ctx, c, "/v1/preferences")
 }
 
+// UpdatePreferences changes the caller's preferences, and returns all of them.
+func (c *Client) UpdatePreferences(ctx context.Context, p PreferencesPatch) (out Preferences, err error) {
+	_, err = c.do(ctx, call{method: http.MethodPatch, path: "/v1/preferences", jsonBody: p, idempotent: true}, &out)
+	return out, err
+}
+
 func (c *Client) patchPreferences(ctx context.Context, p PreferencesPatch) error {
-	_, err := c.do(ctx, call{method: http.MethodPatch, path: "/v1/preferences", jsonBody: p, idempotent: true}, nil)
+	_, err := c.UpdatePreferences(ctx, p)
 	return err
 }

@@ -47,7 +47,7 @@ func (d *day) keys() {
 
 // editKey sets every field by key, with every parameter.
 func (d *day) editKey() {
-	path := d.path("keys", "/keys/bins?tz=Europe/Berlin&here=Europe/Berlin&at="+time.Now().UTC().Format(time.RFC3339))
+	path := d.path("keys", "/keys/bins?tz=Europe/Berlin&at="+time.Now().UTC().Format(time.RFC3339))
 	const fields = `"title":"Bins","date":"2431-03-01","done":false,"time":"07:00","tz":"Europe/Berlin","priority":2,"tags":["home"],"notes":"n",
 		"parent":0,"repeat":"FREQ=WEEKLY","remind":["-PT15M"],"start":"2431-02-01","uid":"bins","x":{"a":1},"section":"A","assignee":"","rotation":[]`
 	d.send(201, "PUT", path, `{`+fields+`,"repeat_from":"due"}`)

@@ -13,7 +13,6 @@ import (
 func (d *day) lateChanges() {
 	const chore = `{"title":"Cat","date":"2431-03-01","repeat":"FREQ=DAILY"}`
 	at, cat := "?at="+time.Now().UTC().Format(time.RFC3339), d.path("late", "/entries/1")
-	late := at + "&here=Europe/Berlin"
 	want := func(date string, a response) api.Entry {
 		d.t.Helper()
 		e := decoded[api.Entry](d.walk, a)
@@ -24,17 +23,17 @@ func (d *day) lateChanges() {
 	}
 	batch := func(status int, op, more string) {
 		d.t.Helper()
-		d.send(status, "POST", "/v1/batch"+late, fmt.Sprintf(`{"commands":[{"op":%q,"list":%q,"id":1%s}]}`, op, d.list("late"), more))
+		d.send(status, "POST", "/v1/batch"+at, fmt.Sprintf(`{"commands":[{"op":%q,"list":%q,"id":1%s}]}`, op, d.list("late"), more))
 	}
 	completion := func(e api.Entry) string { return fmt.Sprintf(`"completed":%q`, e.Completed.Format(time.RFC3339Nano)) }
 
-	d.send(201, "POST", d.path("late", "/entries")+late, chore)
-	d.sendOK("PUT", cat+late, chore)
-	ticked := want("2431-03-02", d.sendOK("PATCH", cat+late, `{"done":true}`))
+	d.send(201, "POST", d.path("late", "/entries")+at, chore)
+	d.sendOK("PUT", cat+at, chore)
+	ticked := want("2431-03-02", d.sendOK("PATCH", cat+at, `{"done":true}`))
 	want("2431-03-01", d.sendOK("POST", cat+"/reopen", "{"+completion(ticked)+"}"))
 	batch(200, "reopen", ","+completion(want("2431-03-02", d.sendOK("PATCH", cat, `{"done":true}`))))
 	batch(200, "skip", "")
-	want("2431-03-03", d.sendOK("POST", cat+"/skip"+late+"&tz=UTC", ""))
+	want("2431-03-03", d.sendOK("POST", cat+"/skip"+at+"&tz=UTC", ""))
 	next := decoded[api.Occurrences](d.walk, d.sendOK("GET", cat+"/occurrences?tz=UTC", ""))
 	last := decoded[api.History](d.walk, d.sendOK("GET", cat+"/history", "")).Changes[0]
 	if next.Occurrences[0].Date != "2431-03-04" || last.Action != "skip" {

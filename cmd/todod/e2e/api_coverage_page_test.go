@@ -18,6 +18,7 @@ func (d *day) pageAndReminders() {
 	d.ok(d.c.SetLanguage(d.t.Context(), "en"))
 	d.ok(d.c.AcknowledgeLostTargets(d.t.Context()))
 	d.ok(d.c.SetNewsSeen(d.t.Context(), time.Now()))
+	d.send(200, "PATCH", "/v1/preferences", `{"first_tz":"UTC"}`)
 	d.send(200, "PATCH", "/v1/preferences", fmt.Sprintf(`{"lists":[%q],"filters":[{"name":"Calls","filter":"!done"}],"remind_at":"08:00","tz":"","default_remind":"","summary_at":"07:00"}`, list))
 	d.send(204, "PUT", d.path("evening", "/mute"), "")
 	d.send(204, "DELETE", d.path("evening", "/mute"), "")

@@ -24,11 +24,57 @@ func TestOwnZone(t *testing.T) {
 	b.wait(`document.querySelector(".add")`)
 	stored("America/Los_Angeles")
 	moveTo("Asia/Tokyo")
-	b.visit("/account")
-	b.waitText(".own-zone", "America/Los_Angeles")
-	b.saveScreenshot("account")
-	b.click(".own-zone button")
+	b.visit("/")
+	b.waitText(".zone-offer", "Tokyo")
+	stored("America/Los_Angeles")
+	b.click(".zone-offer .main")
 	stored("Asia/Tokyo")
+}
+
+// Without accounts, the first zone is New York, and a list is in Berlin. The list moves only when the user asks.
+func TestZoneIsOfferedAndChosen(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	call(t, node, "POST", "/v1/lists/pills/entries?tz=Europe/Berlin", object{"title": "Pills", "date": day(0), "time": "08:00"})
+	call(t, node, "PATCH", "/v1/preferences", object{"first_tz": "America/New_York"})
+	listZone := func() string { return call(t, node, "GET", "/v1/lists/pills", nil)["tz"].(string) }
+	b := open(t, node, "/")
+	b.size(390, 844, "light")
+	visitFrom := func(name, path string) {
+		devTools(b, emulation.SetTimezoneOverride, emulation.SetTimezoneOverrideParams{TimezoneID: name})
+		b.visit(path)
+	}
+	lastToast := func() string { return b.eval(`document.querySelector(".toast span").textContent`) } // it stays after the toast has gone
+	const isOffered = `Boolean(document.querySelector(".zone-offer")?.checkVisibility())`
+
+	visitFrom("America/New_York", "/")
+	b.waitText(".zone-offer", "Move your times to New York?")
+	b.saveScreenshot("offer")
+	b.click(".zone-offer .plain")
+	b.wait("!" + isOffered)
+	waitFor(t, "Europe/Berlin", listZone)
+
+	// The no holds for New York, also after a reload.
+	visitFrom("Asia/Tokyo", "/")
+	b.wait(isOffered)
+	devTools(b, emulation.SetTimezoneOverride, emulation.SetTimezoneOverrideParams{TimezoneID: "America/New_York"})
+	b.eval(`document.dispatchEvent(new Event("visibilitychange"))`)
+	b.wait("!" + isOffered)
+
+	visitFrom("Asia/Tokyo", "/")
+	b.wait(isOffered)
+	b.click(".zone-offer .main")
+	waitFor(t, "1 list moved to Asia/Tokyo.", lastToast)
+	b.wait("!" + isOffered)
+	waitFor(t, "Asia/Tokyo", listZone)
+
+	b.visit("/settings")
+	const menu = `document.querySelector('select[aria-label="Time zone"]')`
+	b.wait(menu + `?.value === "Asia/Tokyo"`)
+	b.eval(menu + `.value = "America/Los_Angeles", ` + menu + `.dispatchEvent(new Event("change"))`)
+	waitFor(t, "1 list moved to America/Los Angeles.", lastToast)
+	b.saveScreenshot("settings")
+	waitFor(t, "America/Los_Angeles", listZone)
 }
 
 // A browser that hides its time zone reports UTC. Its user gets the default reminder, and the zone of the next device.

@@ -1,6 +1,7 @@
 package browser_test
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/chromedp/cdproto/emulation"
@@ -42,13 +43,15 @@ func TestTimesOfAListInAnotherZone(t *testing.T) {
 		call(t, node, "PATCH", "/v1/lists/pets", map[string]any{"tz": "UTC"})
 		rowShows("16:00")
 	})
-	b.step(t, "a private list follows its owner, also from another device", func(t *testing.T) {
+	b.step(t, "a private list stays in its zone, and a new date keeps the time that was shown", func(t *testing.T) {
+		call(t, node, "POST", "/v1/lists/own/entries?tz=UTC", map[string]any{"title": "Elsewhere"})
 		b.visit("/list/own/1")
 		shows(far("2 Mar 2040, 10:15"))
-		call(t, node, "POST", "/v1/lists/own/entries?tz=UTC", map[string]any{"title": "Elsewhere"})
-		shows(far("2 Mar 2040, 16:00"))
 		b.replace("date", far("2040-03-05"))
-		shows(far("5 Mar 2040, 7:00"))
-		waitFor(t, "Asia/Tokyo", func() string { return call(t, node, "GET", "/v1/lists/own", nil)["tz"].(string) })
+		shows(far("5 Mar 2040, 10:15"))
+		waitFor(t, far("2040-03-05")+" 07:00 Asia/Kathmandu", func() string {
+			walk := call(t, node, "GET", "/v1/lists/own/entries/1", nil)
+			return fmt.Sprint(walk["date"], " ", walk["time"], " ", call(t, node, "GET", "/v1/lists/own", nil)["tz"])
+		})
 	})
 }

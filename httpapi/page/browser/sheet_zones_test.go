@@ -32,7 +32,7 @@ func TestRepeatOfAToDoOnAnotherDay(t *testing.T) {
 
 const lastDay = "FREQ=MONTHLY;BYMONTHDAY=-1"
 
-// A private list takes the traveller's zone with the next change. Until then, 07:00 in Berlin shows as the evening before.
+// The list stays in Berlin, so its 07:00 shows as the evening before.
 func TestANewRepeatAfterAJourneyKeepsTheDay(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]

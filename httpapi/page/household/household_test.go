@@ -311,8 +311,8 @@ func (s *story) checkReminders() {
 	}
 }
 
-// lastJourney lets Ann change a private list offline, and send each change from another zone. The list must follow her there,
-// while "tomorrow" keeps the meaning that it had when she typed it.
+// lastJourney lets Ann change a private list offline, and send each change from another zone. The list must stay in her own zone,
+// while "tomorrow 8am" keeps the meaning that it had when she typed it.
 func (s *story) lastJourney() {
 	ann := s.people[0]
 	tomorrow := s.now.In(s.zone("Pacific/Auckland")).AddDate(0, 0, 1).Format(time.DateOnly)
@@ -327,13 +327,14 @@ func (s *story) lastJourney() {
 		s.wake()
 		s.settle(ann)
 		var own struct {
-			Entries []struct{ Due string } // without an offset, so in the list's zone
+			Entries []struct{ Date, Time, TZ string }
 		}
 		s.call(ann, "GET", "/v1/lists/own/entries", nil, &own)
 		var list struct{ TZ string }
 		s.call(ann, "GET", "/v1/lists/own", nil, &list)
-		if len(own.Entries) != 1 || own.Entries[0].Due != tomorrow+"T08:00:00" || list.TZ != leg.to {
-			s.fail("the private list has %+v in %s, want %s 08:00 in %s", own.Entries, list.TZ, tomorrow, leg.to)
+		want := tomorrow + " 08:00 Pacific/Auckland"
+		if got := fmt.Sprint(own.Entries); got != "[{"+want+"}]" || list.TZ != zones[0] {
+			s.fail("the private list has %s in %s, want %s in %s", got, list.TZ, want, zones[0])
 		}
 	}
 }

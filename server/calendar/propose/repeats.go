@@ -39,7 +39,7 @@ const maxDerived = 4 << 20
 // Edits computes, in place, the next occurrence of each repeating to-do that a command completes. It records the
 // to-do's rev, and Apply refuses the command if that rev has changed. The completion day is that of the operation's
 // completion time, if that is before now. It is taken in the to-do's zone, else the reader's, else (if reader is nil)
-// the list's. A time of day in a list that keeps its zone is always in that zone. An operation that already names a
+// the list's. A time of day is always in its own zone, or else in the list's. An operation that already names a
 // different rev, or ends its series with an empty Next, is left unchanged. Edits fails with a *todo.Invalid for a rule
 // that this program cannot parse.
 //
@@ -193,6 +193,9 @@ func (p *planner) remember(list string, e todo.Entry) *state {
 func (p *planner) planChange(op *todo.Op, e *state) error {
 	before := e.Entry
 	requested := todo.Changed(op, &e.Entry, p.now.UnixMilli())
+	if zones, ok := p.view.(zoneView); ok && op.SetsBareTime(&before, &requested) {
+		requested.More = requested.More.WithZone(zones.SentZone(op.List, p.command.Zone))
+	}
 
 	// Let the repeat rule follow a new date, and then let the caller's Derive function adapt the calendar data in x.
 	fitted := p.fitted(op, &before, requested)
@@ -370,7 +373,7 @@ func (p *planner) planNext(op *todo.Op, e *state) error {
 // zone returns the zone in which the dates of a repeating to-do are counted.
 func (p *planner) zone(list string, e *todo.Entry) *time.Location {
 	zone, err := due.Zone(e.More.TZ)
-	if err != nil && (e.More.Time == "" || p.followsReader(list)) {
+	if err != nil && (e.More.Time == "" || p.takesReadersZone(list)) {
 		zone = p.reader
 	}
 	if zone == nil {
@@ -393,10 +396,16 @@ func (p *planner) countsFrom(op *todo.Op, e *todo.Entry, zone *time.Location) ti
 	return made
 }
 
-// followsReader reports whether a list takes the reader's zone. If not, its times and their dates stay in its own zone.
-func (p *planner) followsReader(list string) bool {
-	v, ok := p.view.(interface{ FollowsCaller(list string) bool })
-	return !ok || v.FollowsCaller(list)
+// zoneView is a View that knows what a write does to time zones. fsm.View describes its methods.
+type zoneView interface {
+	ZoneAfter(list, sent string) string
+	SentZone(list, sent string) string
+}
+
+// takesReadersZone reports whether a list is in the reader's zone after the command. If not, its times and their dates stay in its own.
+func (p *planner) takesReadersZone(list string) bool {
+	zones, ok := p.view.(zoneView)
+	return !ok || p.reader != nil && zones.ZoneAfter(list, p.reader.String()) == p.reader.String()
 }
 
 // movedDate moves a date by the days between two others.

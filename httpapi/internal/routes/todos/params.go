@@ -18,8 +18,8 @@ var (
 // The parameters of the routes that list to-dos, that act on them and that edit them.
 var (
 	entryParams = slices.Concat(plainParams, selectionParams)
-	doParams    = []string{"tz", "at", "here"}
-	editParams  = []string{"tz", "scope", "at", "here"}
+	doParams    = []string{"tz", "at"}
+	editParams  = []string{"tz", "scope", "at"}
 )
 
 // dateParam returns a parameter that is a date, or "".

@@ -14,8 +14,6 @@ export const deviceZone = signal(zone);
 
 /** The time zone of each list, by its name. data/zones.ts sets them. */
 export const listZones = signal<ReadonlyMap<string, string | undefined>>(new Map());
-/** The lists that take this device's zone with the next change. */
-export const followingLists = new Set<string>();
 
 export { dateOrder };
 
@@ -76,7 +74,7 @@ export function due(e: Schedule): { day: string; time: string } {
 
 /** onDay moves a to-do to a day of the user's calendar, at its time. In the to-do's own zone that may be another date. */
 export function onDay(e: Entry, day: string): { date: string } {
-  if (!day || !e.date || (!e.tz && followingLists.has(e.list))) return { date: day };
+  if (!day || !e.date) return { date: day };
   const shift = (date: string, shown: string) => addDays(date, daysBetween(shown, day));
   const date = shift(e.date, due(e).day);
   // Clocks change on different days in different zones, which can put the new time on the other side of midnight.

@@ -94,6 +94,7 @@ export interface ListFields {
 /** The user's settings for all devices. */
 export interface Preferences {
   tz?: string;
+  moved_lists?: number; // in the answer to a new tz
   remind_at?: string;
   default_remind?: string;
   language?: string;

@@ -106,7 +106,7 @@ function summaryChoice(): HTMLElement {
   };
   const change = () => {
     if (!at.value) return show();
-    const body = { summary_at: on.checked ? at.value : "", ...(!preferences().tz && { tz: zone }) };
+    const body = { summary_at: on.checked ? at.value : "", ...(!preferences().tz && { first_tz: zone }) };
     const write = async () => {
       preferences.set(await send<Preferences>("PATCH", "/v1/preferences", body));
       toast(text.saved);
