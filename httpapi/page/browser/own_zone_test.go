@@ -44,7 +44,9 @@ func TestZoneIsOfferedAndChosen(t *testing.T) {
 		devTools(b, emulation.SetTimezoneOverride, emulation.SetTimezoneOverrideParams{TimezoneID: name})
 		b.visit(path)
 	}
-	lastToast := func() string { return b.eval(`document.querySelector(".toast span").textContent`) } // it stays after the toast has gone
+	lastToast := func() string { // its text stays after the toast has gone
+		return b.eval(`[...document.querySelectorAll(".toast span")].map((e) => e.textContent).find((s) => s.includes("moved")) ?? ""`)
+	}
 	const isOffered = `Boolean(document.querySelector(".zone-offer")?.checkVisibility())`
 
 	visitFrom("America/New_York", "/")
