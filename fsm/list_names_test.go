@@ -249,6 +249,7 @@ func TestMovedEntriesAreFoundAfterRestore(t *testing.T) {
 	b := n.backup()
 	other := newCurrentNode(t)
 	for _, n := range []*node{n, other} {
+		n.do(new(NewCommand(TypeTerm, Term{"n1", 11}.Encode()))) // in another epoch than the backup, both skip the same revs
 		n.stageBackup(b)
 		n.do(restoreCommand(b, restoredEpoch))
 		n.finishSweeps()

@@ -106,10 +106,19 @@ func (g gaps) skippedAfter(rev uint64) (sum uint64) {
 
 // beforeJumps returns the value of the rev before the jumps that led straight to rev, or rev if a change led to it.
 func (g gaps) beforeJumps(rev uint64) uint64 {
-	for i := g.count() - 1; i >= 0 && g.at(i).to == rev; i-- {
+	oldest := 0
+	if g.count() == maxGaps { // the first gap may have changes in it
+		oldest = 1
+	}
+	for i := g.count() - 1; i >= oldest && g.at(i).to == rev; i-- {
 		rev = g.at(i).from
 	}
 	return rev
+}
+
+// DataRev returns the oldest valid position that has the view's data. Unlike Rev, it stays the same when the rev jumps.
+func (v *View) DataRev() uint64 {
+	return max(v.meta.gaps.beforeJumps(v.meta.Rev), v.meta.FirstChange-1)
 }
 
 // AfterGaps returns the end of the newest gap, or 0 if the epoch has none. All later revs are consecutive.

@@ -132,6 +132,11 @@ func TestOnlyARestoreElsewhereSkipsRevs(t *testing.T) {
 	n := newCurrentNode(t)
 	n.do(new(NewCommand(TypeTerm, Term{"n1", 11}.Encode())), addCommand("eve", "x"), addCommand("eve", "y"))
 	n.restoreFrom(backup)
+	v := n.view()
+	if !v.Window().Has(v.DataRev()) {
+		t.Errorf("after the restore, the data's rev %d is no valid position", v.DataRev())
+	}
+	v.Close()
 	if rev := n.want(todo.OK, addCommand("bob", "new")).Rev; rev <= MinSkip || n.undoOf(lostRev) != todo.SkippedRev {
 		t.Errorf("the first change on the new cluster has rev %d, want a gap with rev %d before it", rev, lostRev)
 	}

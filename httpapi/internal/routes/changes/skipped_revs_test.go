@@ -80,3 +80,18 @@ func TestSkippedRevIsGone(t *testing.T) {
 		}
 	}
 }
+
+// Only a change gives all lists together another ETag.
+func TestSkippedRevsKeepETags(t *testing.T) {
+	w := apitest.NewWorld(t)
+	w.Add("bob", "before", "")
+	w.Node.SkipRevs()
+	paths := []string{"/v1/lists", "/v1/entries", "/v1/lists/bob/entries"}
+	for _, path := range paths {
+		w.Do("GET", path, "", `If-None-Match: "7.1"`).Want(304, "")
+	}
+	w.Add("bob", "after", "")
+	for _, path := range paths {
+		w.Do("GET", path, "", `If-None-Match: "7.1"`).Want(200, "")
+	}
+}
