@@ -44,6 +44,7 @@ var mayIgnore = regexp.MustCompile(strings.Join([]string{
 	`^etc:`,                              // keepalived is configured in a later step
 	`^non-voter: join \$TOKEN --socket`,  // the first write only chooses the addresses
 	`^accept-loss: recover `,             // the folder has lost nothing
+	`^empty: reset --yes --data `,        // the folder names no other member
 	`^join: recover --join `,             // it adds a second address of the same cluster
 	`^server: .* --server `,              // so does this flag
 }, "|"))

@@ -243,8 +243,8 @@ func (c *console) testRepairs() {
 	c.run("status --timeout 100ms SOCKET", 5)
 	folder := " --data " + first.Data + " --id " + first.ID
 	c.wantEndableQuestion("recover"+folder, "to continue: ")
-	c.wantEndableQuestion("reset"+folder, "to continue: ")
-	c.run("reset --yes"+folder, 0).WantText("1. First run 'todod status' on a member. ", "2. Run 'todod token --replace n1' on a member. ")
+	c.wantEndableQuestion("reset --empty"+folder, "to continue: ")
+	c.run("reset --empty --yes"+folder, 0).WantText("1. First run 'todod status' on a member. ", "2. Run 'todod token --replace n1' on a member. ")
 
 	// A node that refuses its folder gives the steps of the repair.
 	damaged := c.nodes[1]

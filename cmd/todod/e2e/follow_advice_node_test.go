@@ -90,7 +90,7 @@ func adviseOldMachine(t *testing.T) {
 			t.Errorf("the old machine advises removing a node, whose ID a healthy one has: %s", said)
 		}
 		wantCheckFirst(t, said, "'todod status' on a member")
-		said = wantCommand(t, 0, "reset", "--yes", "--data", n.Data) // the check has found another machine with the ID
+		said = wantCommand(t, 0, "reset", "--empty", "--yes", "--data", n.Data) // the check has found another machine with the ID
 		wantCheckFirst(t, said, "'todod status' on a member. If n3 is alive there")
 		wantCheckFirst(t, said, "start it with another --id and join with a plain token")
 	}

@@ -76,14 +76,15 @@ func (l *Leadership) checkRetry(ctx context.Context, req joining.Request) error 
 
 	if addr := l.otherProcess(ctx, recorded, req); addr != "" {
 		return nodeerr.Refuse(nodeerr.Conflict, "node %s is already running at %s with a copy of this data folder: "+
-			"run 'todod reset' on this machine, give its node another --id (TODOD_ID), and join again", req.ID, addr)
+			"run 'todod reset --empty' on this machine, give its node another --id (TODOD_ID), and join again", req.ID, addr)
 	}
 
 	// A node names no cluster until it has the answer, and runs Raft only afterwards.
 	if req.Group == "" && l.hasRunRaft(recorded) {
 		return nodeerr.Refuse(nodeerr.Conflict, "node %s has joined already, and this data folder is a copy from before that: "+
 			"if 'todod status' on a member shows %[1]s as down, run 'todod token --replace %[1]s' there, "+
-			"then 'todod reset --join TOKEN' on this machine. Otherwise reset this node, and give it another --id (TODOD_ID)", req.ID)
+			"then 'todod reset --join TOKEN' on this machine. "+
+			"Otherwise run 'todod reset --empty' here, and give the node another --id (TODOD_ID)", req.ID)
 	}
 	return nil
 }

@@ -27,8 +27,8 @@ folder to ID+before-reset-1 and deletes nothing. To let the node join its cluste
 The node keeps its ID, its addresses and its role. It answers 503 until it has joined, so clients use the other nodes.
 If the cluster refuses the token, repeat the steps with a new one. reset ignores TODOD_JOIN.
 
-Without --join, the node starts as a new, empty cluster, which accepts writes. Use that for a machine that leaves its cluster.
-The only node of a cluster keeps its lists with 'todod recover' instead.
+With --empty, the node starts as a new, empty cluster, which accepts writes. An only node, and one that has left its cluster,
+need neither flag. The only node of a cluster keeps its lists with 'todod recover' instead.
 To undo a reset, stop the node and put the old folder in the place of the new one.`
 
 // resetFlags are the flags of todod reset.
@@ -36,6 +36,7 @@ type resetFlags struct {
 	data, id string
 	token    string // of --join
 	nonVoter bool
+	empty    bool
 	yes      bool
 	conn     cli.Connection
 }
@@ -55,6 +56,7 @@ func ResetCommand() *cobra.Command {
 	f.conn.AddOutput(cmd)
 	fs.StringVar(&f.token, "join", "", "join the cluster with this `TOKEN` at the next start")
 	fs.BoolVar(&f.nonVoter, "non-voter", false, "with --join: join without a vote (default the role that the node had)")
+	fs.BoolVar(&f.empty, "empty", false, "start as a new, empty cluster, although the folder names other members")
 	fs.BoolVarP(&f.yes, "yes", "y", false, "do not ask")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if err := f.check(cmd); err != nil {
@@ -76,6 +78,9 @@ func (f *resetFlags) check(cmd *cobra.Command) error {
 	}
 
 	if cli.Given(cmd.Flag("join")) {
+		if f.empty {
+			return cli.UsageError("--join and --empty exclude each other: give one of them")
+		}
 		if _, err := jointoken.Parse(f.token); err != nil {
 			return cli.UsageError("--join: %w", err)
 		}
@@ -92,12 +97,18 @@ func (f *resetFlags) check(cmd *cobra.Command) error {
 
 // moveAside is a reset without --join.
 func (f *resetFlags) moveAside(cmd *cobra.Command) error {
+	stored, _ := offline.Inspect(f.data, f.id) // nil if the files are too damaged
 	folder, err := datadir.OpenToReset(f.data, f.id)
 	if err != nil {
 		return operator.WithExitCode(err)
 	}
 	defer folder.Close()
 	operator.UseFolderSocketInHints(cmd, f.data, folder.ID)
+
+	if !f.empty && hasOtherMembers(&folder.State, stored) { // its clients would write to an empty cluster
+		return cli.UsageError("the cluster of %s has other members, so nothing was changed. To join it again, add --join TOKEN, "+
+			"as 'todod reset --help' says. To start as a new, empty cluster, whose writes the others never get, add --empty", folder.ID)
+	}
 
 	warning := folder.Dir + " will be moved aside, and this machine will start without its lists and without a cluster."
 	if err := f.confirm(cmd, folder, warning); err != nil {
@@ -109,6 +120,17 @@ func (f *resetFlags) moveAside(cmd *cobra.Command) error {
 	}
 	return operator.PrintResult(cmd, &f.conn, map[string]string{"id": folder.ID, "aside": aside},
 		"the old files are in %s. %s", aside, cli.Hint(cmd, afterReset(&folder.State)))
+}
+
+// hasOtherMembers reports whether a stopped node belongs to a cluster with other nodes, or is joining one. stored may be nil.
+func hasOtherMembers(state *datadir.State, stored *offline.Info) bool {
+	if state.Phase == datadir.Removed {
+		return false
+	}
+	if len(state.Peers)+len(state.Targets) > 0 {
+		return true
+	}
+	return stored != nil && !stored.Sole() // the replica and the log know the members if node.json is damaged
 }
 
 // rejoin is a reset with --join. It also takes a node that was just reset, or that still waits to join.
