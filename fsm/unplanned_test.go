@@ -44,7 +44,7 @@ func TestUnplannedEdits(t *testing.T) {
 		"a patch":                          {todo.More{}, rename, todo.OK},
 		"a patch of a repeat":              {todo.More{Repeat: "FREQ=WEEKLY"}, rename, todo.OK},
 		"a put of a program's x":           {todo.More{X: `{"n":1}`}, putMoreOp(todo.More{X: `{"n":2}`}), todo.OK},
-		"a plain put over calendar data":   {todo.More{X: calendarX}, putMoreOp(todo.More{}), todo.OK},
+		"a plain put over calendar data":   {todo.More{X: calendarX}, putMoreOp(todo.More{}), todo.Outdated},
 		"a new title beside calendar data": {todo.More{X: calendarX}, rename, todo.OK},
 		"a new title of moved occurrences": {todo.More{X: `{"ical_other":{}}`}, rename, todo.Outdated},
 		"a new date beside calendar data":  {todo.More{X: calendarX}, delay, todo.Outdated},
@@ -66,5 +66,16 @@ func TestUnplannedEdits(t *testing.T) {
 		if again.Code != todo.OK || again.Replayed != wantReplay {
 			t.Errorf("%s with a plan: got code %d, replayed %v, want OK, %v", name, again.Code, again.Replayed, wantReplay)
 		}
+	}
+}
+
+// A logged put keeps its result.
+func TestPlainPutReplacesCalendarDataAtVersion8(t *testing.T) {
+	t.Parallel()
+	n := newNode(t)
+	n.do(versionCommand(8))
+	n.do(todoCommand(putMoreOp(todo.More{X: calendarX})))
+	if got := n.do(unplanned(putMoreOp(todo.More{})))[0]; got.Code != todo.OK {
+		t.Errorf("got code %d, want OK", got.Code)
 	}
 }

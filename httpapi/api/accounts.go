@@ -119,7 +119,7 @@ type Credentials struct {
 type NewCredential struct {
 	Name     string   `json:"name"` // of the program or device
 	ReadOnly bool     `json:"read_only,omitempty"`
-	Lists    []string `json:"lists,omitempty"`   // the only lists that it may use; beware that empty means all lists
+	Lists    []string `json:"lists,omitzero"`    // the only lists that it may use; nil for all, and empty is refused
 	Days     int      `json:"days,omitempty"`    // lifetime; with 0 it expires after 180 days without use
 	Purpose  string   `json:"purpose,omitempty"` // PurposeBackup, PurposeMetrics, or "" for lists
 }

@@ -36,8 +36,8 @@ type PublicLinks struct {
 
 // NewFeed is the body of POST /v1/feeds.
 type NewFeed struct {
-	Name   string   `json:"name"`            // of the calendar
-	Lists  []string `json:"lists,omitempty"` // beware that empty means all lists that the person can read, now or later
+	Name   string   `json:"name"`           // of the calendar
+	Lists  []string `json:"lists,omitzero"` // nil for all that the person can read, now or later; empty is refused
 	Filter string   `json:"filter,omitempty"`
 }
 

@@ -78,14 +78,16 @@ func (req *Request) happensAnyway(name, value string) bool {
 		return isOff == (req.Query.Text(name) != "true")
 	case "if_match", "if_none_match":
 		header := req.HTTP.Header.Get(strings.ReplaceAll(name, "_", "-"))
-		return value == "" || strings.Trim(value, `"`) == strings.Trim(header, `"`)
+		return value != "" && strings.Trim(value, `"`) == strings.Trim(header, `"`)
 	case "ids":
 		return req.ID != 0 && strings.Trim(value, "[] \t\r\n") == req.Vars.ID
 	case "as":
 		_, ownName := todo.CutOwner(req.List)
 		return value == "" || value == cmp.Or(req.Query.Text(name), ownName)
 	case "owner":
-		return value == "" || req.isListOwner(value)
+		return value != "" && req.isListOwner(value)
+	case "filter":
+		return value != "" && value == req.Query.Text(name)
 	}
 	return value == "" || value == req.Query.Text(name)
 }

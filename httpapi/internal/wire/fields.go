@@ -103,7 +103,11 @@ func FieldsOf(in *api.NewEntry) todo.Fields {
 // are always replaced, and equal requests must give equal commands.
 func WholeOf(p *api.EntryPatch) todo.Fields {
 	f := ChangeOf(p)
+	namesNullX := p.X != nil && len(p.X) == 0
 	f.Set &= todo.KeptFields
+	if namesNullX { // unlike a missing x, it clears todod's own keys too
+		f.Set |= todo.FieldX
+	}
 	return f
 }
 

@@ -57,12 +57,14 @@ type Options struct {
 	// PinRepeats also records the rev of each repeating to-do whose edit needs no plan. It would need one if somebody
 	// postponed the to-do before the command is applied.
 	PinRepeats bool
+	KeepOwnX   bool // a new x leaves todod's own keys alone unless it names them: see withOwnKeys
 }
 
 // Plan is Edits with options.
 func Plan(c *todo.Command, view View, opt Options) error {
 	p := &planner{view: view, now: opt.Now, reader: opt.Reader, derive: opt.Derive}
 	p.movesSeries, p.pinsRepeats = opt.Series, opt.PinRepeats
+	p.keepsOwnX = opt.KeepOwnX
 	return p.plan(c)
 }
 
@@ -97,6 +99,7 @@ type planner struct {
 
 	movesSeries bool // rules follow new dates
 	pinsRepeats bool
+	keepsOwnX   bool
 
 	seen      map[todo.Ref]*state // to-dos after the operations so far
 	createdBy []*state            // the to-do that each operation creates, nil for none
@@ -196,9 +199,13 @@ func (p *planner) planChange(op *todo.Op, e *state) error {
 	if zones, ok := p.view.(zoneView); ok && op.SetsBareTime(&before, &requested) {
 		requested.More = requested.More.WithZone(zones.SentZone(op.List, p.command.Zone))
 	}
+	merged, err := p.withOwnKeys(op, &before, requested)
+	if err != nil {
+		return err
+	}
 
 	// Let the repeat rule follow a new date, and then let the caller's Derive function adapt the calendar data in x.
-	fitted := p.fitted(op, &before, requested)
+	fitted := p.fitted(op, &before, merged)
 	var derived bool
 	e.Entry, derived = p.tryDerive(op.List, withoutClearedX(op, before), fitted, sameOccurrence)
 	derivedFields := differingFields(&requested, &e.Entry)
@@ -214,6 +221,7 @@ func (p *planner) planChange(op *todo.Op, e *state) error {
 		}
 		if !e.Done {
 			derivedFields = p.deriveNext(op, e, &requested, &completed) // adapts the calendar data to the next date
+			derivedFields |= differingFields(&requested, &merged)
 		}
 	}
 
@@ -221,7 +229,7 @@ func (p *planner) planChange(op *todo.Op, e *state) error {
 
 	// A plan is valid only for the rev that was read, so make Apply refuse it for any other.
 	hasPlan := derived || completes || derivedFields != 0
-	if hasPlan || op.InvolvesCalendarData(&before, &requested) {
+	if hasPlan || op.InvolvesCalendarData(&before, &requested) || op.ReplacesCalendarData(&before) {
 		e.pinRev(op)
 	} else if p.pinsRepeats && op.MayNeedPlan() && isSeries(&before) { // a concurrent edit could make a plan necessary
 		e.pinRev(op)
