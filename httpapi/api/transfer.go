@@ -89,6 +89,8 @@ type ImportOptions struct {
 	MediaType string
 	// FileOrderWins lets Order count only where the dates of the file do not decide.
 	FileOrderWins bool
+	// Encoding names the character encoding of a text without a byte order mark, such as windows-1252. "" is UTF-8.
+	Encoding string
 }
 
 // Import imports a file into a list. If format is "", the node detects it. If a node fails, the client resends the file to the
@@ -121,6 +123,7 @@ func (c *Client) importFile(
 	req := call{method: http.MethodPost, path: path, query: query, idempotent: true,
 		header: http.Header{"Content-Type": {cmp.Or(opt.MediaType, "application/octet-stream")}, "Idempotency-Key": {key}}}
 	setNonEmpty(req.query, "format", format)
+	setNonEmpty(req.query, "encoding", opt.Encoding)
 	setNonEmpty(req.query, "date_order", opt.Order)
 	setNonEmpty(req.query, "tz", opt.TZ)
 	if opt.FileOrderWins {
@@ -195,7 +198,7 @@ type ImportReport struct {
 	RefusedFiles int `json:"refused_files,omitempty"`
 	// WithoutReminder counts, in a dry run, the new open entries that have a coming time and no reminder.
 	WithoutReminder int `json:"without_reminder,omitempty"`
-	// Needs names the parameter without which the file, or a table in it, was refused: format, date_order or map.
+	// Needs names the parameter without which the file, or a table in it, was refused: format, encoding, date_order or map.
 	Needs string `json:"needs,omitempty"`
 	// DefaultReminders counts the new entries that got a reminder by ImportOptions.DefaultReminder.
 	DefaultReminders int `json:"default_reminders,omitempty"`

@@ -9,6 +9,9 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"unicode/utf8"
+
+	"golang.org/x/text/encoding/charmap"
 
 	"todod/httpapi/api"
 	"todod/httpapi/internal/importjob"
@@ -32,7 +35,8 @@ const anArchive = "a ZIP archive or a workbook"
 
 // openArchive stores a ZIP file, checks its limits, and returns a Format whose decoder reads its contents. The file is
 // todod's own export, an Excel workbook, or an archive of files with to-dos.
-func openArchive(r io.Reader, job *importjob.Job) (*Format, error) {
+func openArchive(r io.Reader, opt Options) (*Format, error) {
+	job := opt.Job
 	file, err := holdArchive(r, job)
 	if err != nil {
 		return nil, err
@@ -78,7 +82,7 @@ func openArchive(r io.Reader, job *importjob.Job) (*Format, error) {
 	case names["mimetype"] || names["[Content_Types].xml"] || names["Index/Document.iwa"]: // OpenDocument, Office, iWork
 		err = fatalFault(1, "this kind of office document is not read: save the table as xlsx or CSV")
 	default:
-		members, err = filesOf(archive, job)
+		members, err = filesOf(archive, job, opt.Encoding)
 	}
 
 	f.decode = func(r *intake.Source, opt Options, take yieldFunc) error {
@@ -95,7 +99,7 @@ var (
 
 // filesOf returns the files of an archive, with a decoder for each that may hold to-dos. It verifies those files, so
 // that a damaged archive stores nothing.
-func filesOf(archive *zip.Reader, job *importjob.Job) (members []member, err error) {
+func filesOf(archive *zip.Reader, job *importjob.Job, enc Encoding) (members []member, err error) {
 	listOf := func(name string) string {
 		return nameSuffix.ReplaceAllString(strings.TrimSuffix(path.Base(name), path.Ext(name)), "")
 	}
@@ -103,8 +107,7 @@ func filesOf(archive *zip.Reader, job *importjob.Job) (members []member, err err
 	hasFile := map[string]bool{}      // by base name
 	hasFullTable := map[string]bool{} // by list: Notion's NAME_all.csv has all rows of a database
 	for _, f := range archive.File {
-		// Convert the name to UTF-8 with forward slashes.
-		f.Name = strings.ReplaceAll(string((&intake.Source{}).Text([]byte(f.Name))), `\`, "/")
+		f.Name = strings.ReplaceAll(decodeName(f.Name, enc), `\`, "/")
 		hasFile[path.Base(f.Name)] = true
 		if strings.HasSuffix(f.Name, "_all.csv") {
 			hasFullTable[listOf(f.Name)] = true
@@ -137,6 +140,19 @@ func filesOf(archive *zip.Reader, job *importjob.Job) (members []member, err err
 	return members, nil
 }
 
+// decodeName returns the name of a member in UTF-8. A name in another encoding has that of the import, or else code page
+// 437, which is the default of ZIP.
+func decodeName(name string, enc Encoding) string {
+	switch {
+	case utf8.ValidString(name):
+		return name
+	case !enc.IsUTF8():
+		return string(enc.Decode([]byte(name)))
+	}
+	name, _ = charmap.CodePage437.NewDecoder().String(name) // each byte is a character
+	return name
+}
+
 // mayHoldToDos reports whether a member has the name of a file that is read.
 func mayHoldToDos(name string) bool {
 	return slices.Contains([]string{".csv", ".tsv", ".json", ".ics", ".md"}, strings.ToLower(path.Ext(name)))
@@ -166,8 +182,17 @@ func withMember(f *zip.File, job *importjob.Job, read func(io.Reader) error) err
 
 // decodeMember reads a file of an archive through src.
 func decodeMember(r io.Reader, src *intake.Source, opt Options, take yieldFunc) error {
-	*src = *intake.NewSource(r)
+	isOwnArchive := opt.Job.File != nil
+	if isOwnArchive { // todod writes UTF-8
+		opt.Encoding = Encoding{}
+	}
+	*src = *intake.NewSource(r, opt.Encoding)
+	src.Declared = src.Declared || isOwnArchive
+
 	f, err := chooseFormat(src, nil, opt)
+	if IsUndecodable(err) && opt.LabelledCSV {
+		return err
+	}
 	if err != nil || f.decode == nil {
 		return noTable(1, "it holds no to-dos in a known format")
 	}
@@ -199,7 +224,8 @@ func sheetsOf(file *io.SectionReader, job *importjob.Job) (all []member, err err
 var firstSheet = regexp.MustCompile(`^(Sheet|Tabelle|Tabellenblatt|Feuil|Feuille)( ?1)?$`)
 
 // readMembers reads each file of an archive, or sheet of a workbook, as a list. A member that cannot be read is
-// reported, and the others are imported. Like a decoder, it returns io.EOF on success.
+// reported, and the others are imported. Undecodable text stops the whole import. Like a decoder,
+// it returns io.EOF on success.
 func readMembers(in *input, members []member) error {
 	readable := slices.DeleteFunc(slices.Clone(members), func(m member) bool { return m.decode == nil })
 	in.severalMembers = len(readable) > 1
@@ -209,6 +235,9 @@ func readMembers(in *input, members []member) error {
 		err := readMember(in, m)
 		if f, ok := err.(*Fault); ok {
 			f.File = intake.Excerpt(m.name)
+			if f.Undecodable {
+				return f
+			}
 			faults = append(faults, f)
 		} else if err != io.EOF || in.stopped {
 			return err

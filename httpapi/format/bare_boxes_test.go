@@ -110,7 +110,7 @@ func TestFewCheckBoxesHideNoPlainTodos(t *testing.T) {
 }
 
 func TestCheckBoxesInAQuotedCellLeaveATable(t *testing.T) {
-	found, err := Detect([]byte("title\n\"Pack\n[ ] Socks\n[x] Shoes\n[ ] Hat\"\nCall Ann\n"))
+	found, err := Detect([]byte("title\n\"Pack\n[ ] Socks\n[x] Shoes\n[ ] Hat\"\nCall Ann\n"), Encoding{})
 	if err != nil || found != Find(CSV) {
 		t.Errorf("got the format %v and the error %v, want CSV", found, err)
 	}

@@ -28,7 +28,11 @@ func TestFilesOfOtherPrograms(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			got := importSummary(string(file), nil)
+			opt := Options{Now: importTime}
+			if filepath.Base(name) == "excel-de.csv" {
+				opt.Encoding = windows1252
+			}
+			got := importSummary(string(file), nil, opt)
 			if *update {
 				if err := os.WriteFile(name+".want", []byte(got), 0o600); err != nil {
 					t.Fatal(err)
@@ -41,6 +45,12 @@ func TestFilesOfOtherPrograms(t *testing.T) {
 		})
 	}
 }
+
+var windows1252, _ = ParseEncoding("windows-1252")
+
+// notUTF8 is the reason for refusing a line in another encoding.
+const notUTF8 = "the text is not valid UTF-8: correct this line, or if the whole file has another encoding, " +
+	"such as windows-1252 from Excel, name it with encoding=NAME (todo import --encoding)"
 
 // importTime is when the files are imported.
 var importTime = time.Date(2026, 12, 17, 12, 0, 0, 0, time.UTC)

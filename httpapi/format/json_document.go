@@ -40,7 +40,9 @@ func (in *input) document() (value, error) {
 	if err != nil {
 		return value{}, err
 	}
-	raw = in.src.Text(raw) // converts to UTF-8
+	if err := in.src.Check(1, raw); err != nil {
+		return value{}, faultOf(err)
+	}
 	var syntax *json.SyntaxError
 	if !json.Valid(raw) && errors.As(json.Unmarshal(raw, new(any)), &syntax) { // only Unmarshal tells the position
 		return value{}, fatalFault(1+bytes.Count(raw[:syntax.Offset], []byte{'\n'}), "must be JSON: %s", syntax)

@@ -112,7 +112,7 @@ func (j *jsonReader) value(limit int) (line int, raw []byte, err error) {
 	case deepest > intake.MaxNesting:
 		return line, nil, fault(line, "it is nested deeper than %d", intake.MaxNesting)
 	}
-	return line, j.Text(j.buf), nil
+	return line, j.buf, faultOf(j.Check(line, j.buf))
 }
 
 // isEnd reports whether c is a delimiter that ends a value.

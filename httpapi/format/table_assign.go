@@ -26,6 +26,8 @@ type slot struct {
 	hasExtremes bool // it has Highest or Lowest
 	fromZero    bool // it has P0
 
+	headingRecurs bool // a row that differs from the header has the heading as its value
+
 	column       *column // nil if it is left out
 	mappedByUser bool    // the caller chose the column
 	remark       string
@@ -113,6 +115,7 @@ func (t *table) assign(programColumns []*column) error {
 		}
 	}
 
+	t.doubtHeader()
 	if t.slot("title") == nil && len(t.slots) > 0 {
 		return t.noTitlesFault()
 	}

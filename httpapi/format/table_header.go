@@ -140,11 +140,12 @@ func firstRows(next rowSource) (rows []row, err error) {
 	return rows, nil
 }
 
-var separatorLine = regexp.MustCompile(`^"?(?i:sep)=([^\r\n"])"?[\r\n]`)
+var separatorLine = regexp.MustCompile(`^"?(?i:sep)=([^\r\n"[:^ascii:]])"?[\r\n]`)
 
 // findSeparator returns the separator that Excel's "sep=;" line names, or else the one that gives the best header. It also returns
 // the first rows from that header on.
 func findSeparator(head []byte, mapped map[string]string) (comma byte, best headerScore, table []row) {
+	head = bytes.ToValidUTF8(head, []byte("\ufffd")) // the reader of the table refuses such bytes
 	candidates := []byte(",;\t|")
 	if m := separatorLine.FindSubmatch(head); m != nil {
 		candidates = m[1][:1]
@@ -153,7 +154,7 @@ func findSeparator(head []byte, mapped map[string]string) (comma byte, best head
 		if i > 0 && bytes.IndexByte(head, c) < 0 { // the first candidate is the default, even if it does not occur
 			continue
 		}
-		r := csvReader{Source: intake.NewSource(bytes.NewReader(head)), line: 1, comma: c}
+		r := csvReader{Source: intake.SourceOf(head), line: 1, comma: c}
 		rows, _ := firstRows(r.row)
 		at, score := findHeader(rows, mapped)
 		winsTie := score.known == best.known && score.filled > best.filled

@@ -19,8 +19,8 @@ func readUpdated(r *record, e *Entry, cell string) bool {
 	return r.instant(&e.Updated, cell)
 }
 
-// Reflects reports whether the to-do is a row of todod's own table that was exported after the change at updated, and before any
-// later one. The row's time must have seconds. A spreadsheet may have reformatted, cut or rounded it.
+// Reflects reports whether the to-do is from todod's own table or JSON, and was exported after the change at updated and before
+// any later one. The row's time must have seconds. A spreadsheet may have reformatted, cut or rounded it.
 func (e *Entry) Reflects(updated time.Time) bool {
 	if e.updatedCell == "" || e.UID == "" {
 		return false

@@ -28,7 +28,7 @@ func (d *day) importsOfOtherFiles() {
 	d.ok(book.SetSheetCol("Sheet1", "A1", &[]string{"Task", "Pack"}))
 	d.ok(book.Write(&workbook))
 	for _, f := range []struct{ format, more, file string }{
-		{"markdown", "", "- [ ] Pack"}, {"zip", "&map=Thing=title&date_order=dmy", archive.String()}, {"xlsx", "&date_order=mdy", workbook.String()},
+		{"markdown", "", "- [ ] Pack"}, {"zip", "&map=Thing=title&date_order=dmy&encoding=windows-1252", archive.String()}, {"xlsx", "&date_order=mdy", workbook.String()},
 	} {
 		to, query := "from "+f.format, "/import?tz=UTC&format="+f.format+f.more
 		d.importFile(d.path(to, query), f.file)

@@ -6,6 +6,7 @@ import (
 	"io"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"todod/httpapi/internal/intake"
 )
@@ -60,6 +61,11 @@ func (d *icalDecoder) next() (prop, error) {
 		}
 		if err != nil {
 			return p, fault(line, "%s", err)
+		}
+		if quoted := p.unquoted(); d.zones == nil && !utf8.Valid(quoted) { // the source has not seen these bytes
+			text := d.r.Encoding.Decode(quoted)
+			p.converted = string(text)
+			return p, d.r.Check(line, bytes.ReplaceAll(text, []byte{'\n'}, nil))
 		}
 		err = d.nest(&p)
 		return p, err

@@ -9,8 +9,8 @@ import (
 	"todod/server"
 )
 
-// A row of todod's CSV names the version of the to-do that it was exported from, the original. A cell that differs from that
-// version was edited in the file. It applies if its field has not changed since. Any other cell replaces no edit. It only lets a
+// A row of todod's CSV or JSON names the version of the to-do that it was exported from, the original. A cell that differs from
+// it was edited in the file. It applies if its field has not changed since. Any other cell replaces no edit. It only lets a
 // copy of the to-do follow its original.
 
 // beyondHistory is the remark on a row whose edited cells cannot be told from its outdated ones.

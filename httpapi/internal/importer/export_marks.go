@@ -21,7 +21,7 @@ func sortableTime(at time.Time) string {
 	return fmt.Sprintf("%s%06d", seconds[:hashLength], at.Nanosecond()/1e6)
 }
 
-// exportMark returns the mark of a row of todod's CSV, or the zero value.
+// exportMark returns the mark of a row of todod's CSV or JSON, or the zero value.
 func (it *item) exportMark() exportMark {
 	if it.origin.Updated == "" || it.source.Updated.IsZero() {
 		return exportMark{}

@@ -53,7 +53,7 @@ func (im *Importer) lookUp(r *server.Reading, it *item, uid string) match {
 	if e, exists := entryByUID(r, it.list, uid); exists {
 		return match{Entry: e, inList: true}
 	}
-	if im.overwrites(it) {
+	if im.cfg.Overwrite {
 		return match{}
 	}
 	l, _ := r.List(it.list)

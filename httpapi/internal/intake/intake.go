@@ -46,6 +46,9 @@ type Fault struct {
 	Reason string // a sentence, without the line number
 	End    bool   // nothing after it can be read
 	Extra  bool   // only a notice: an item other than a to-do was skipped
+	Needs  string // the parameter of an import that may resolve it, if any
+
+	Undecodable bool // with End: the line is invalid in the encoding of the file
 }
 
 func (f *Fault) Error() string { return fmt.Sprintf("line %d: %s", f.Line, f.Reason) }

@@ -11,7 +11,7 @@ func TestSecondImportInThePage(t *testing.T) {
 	const file = "Task,Notes,Section\nHotel,book,Rome\n"
 	b.dropFile("Trip.csv", file)
 	b.waitText(".read", "Rome")
-	if got := b.eval(`[...document.querySelectorAll(".read, .columns")].map(e => e.className + e.textContent.includes("#Rome")).join()`); got != "readfalse,columnsfalse" {
+	if got := b.eval(`[...document.querySelectorAll(".read, .mapping")].map(e => e.className + e.textContent.includes("#Rome")).join()`); got != "readfalse,mappingfalse" {
 		t.Errorf("the preview must come first, without a tag for the section: %s", got)
 	}
 	b.press("Import 1 to-do")

@@ -153,7 +153,7 @@ func TestImportAndExport(t *testing.T) {
 	// A table with two lists, a column that is not recognised, and dates that can be read in two ways.
 	b.dropFile("plan.csv", far("Task,Review by,Project,Colour\n<b>Paint</b> the fence,5/6/2040,Garden,green\nMow,,Garden,\nFile taxes,7/8/2040,Money,\n"))
 	b.waitText(".summary", "3 new")
-	b.pick(`.columns [aria-label="Review by"]`, "date")
+	b.pick(`.mapping [aria-label="Review by"]`, "date")
 	b.waitText(".import", "can be read in two ways")
 	b.pick(`[name="date-order"]`, "mdy")
 	b.waitText(".read", far("2040"))
@@ -196,7 +196,7 @@ func TestImportAndExport(t *testing.T) {
 	b.waitText(".import", "This file cannot be read")
 	b.dropFile("odd.csv", "Alpha,Beta\nred,Buy paint\nblue,Buy brushes\n")
 	b.waitText(".import", "No column clearly holds the titles")
-	b.pick(`.columns [aria-label="Beta"]`, "title")
+	b.pick(`.mapping [aria-label="Beta"]`, "title")
 	b.waitText(".read", "Buy brushes")
 
 	// Todoist's RESPONSIBLE is not lost.

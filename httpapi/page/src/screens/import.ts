@@ -83,6 +83,17 @@ function dateOrder(): HTMLElement {
   return field;
 }
 
+/** encodingChoice is offered once a file has proved not to be UTF-8. The preview then shows whether the letters are right. */
+function encodingChoice(): HTMLElement {
+  const menu = choice("encoding", Object.entries(text.encodings), "utf-8", (encoding) => job.preview({ encoding }));
+  effect(() => {
+    menu.value = job.choices().encoding ?? "utf-8";
+  });
+  const field = labelled(text.encoding, menu);
+  hideWhen(field, () => job.result().report?.needs !== "encoding" && job.choices().encoding === undefined);
+  return field;
+}
+
 /** overwriteChoice is offered once a second import would keep something that differs from the file. */
 function overwriteChoice(): HTMLElement {
   const field = labelled(
@@ -122,7 +133,7 @@ function columnMenus(): HTMLElement {
   const mappable = () => [
     ...new Map(job.columns().flatMap((c) => (c.position ? [[keyOf(c), c] as const] : []))).values(),
   ];
-  const rows = h("ul", { class: "columns" });
+  const rows = h("ul", { class: "mapping" });
   each(rows, mappable, keyOf, (column) => {
     const [key, name] = [keyOf(column), column.name || text.column(column.position ?? 0)];
     const select = choice(key, Object.entries(text.fields), "", (field) => mapColumn(key, field));
@@ -154,11 +165,21 @@ function whenResult(node: HTMLElement, make: () => (Node | string)[]): HTMLEleme
   return node;
 }
 
+/** encodingQuestion offers the encoding of Excel at one tap. The node's refusal says where the file is invalid. */
+function encodingQuestion(needs: string, error: unknown): HTMLElement[] {
+  const [place] = ((error as Partial<Problem>).detail ?? "").split(": the text");
+  const note = h("p", { class: "note" }, needs, h("small", { lang: "en" }, h("br"), place));
+  const excel = "windows-1252";
+  if (job.choices().encoding === excel) return [note];
+  return [note, button(text.readAsExcel, () => job.preview({ encoding: excel }))];
+}
+
 function question(): HTMLElement[] {
   const { report, error } = job.result();
   const needs = (text.needs as Record<string, string>)[report?.needs ?? ""];
   if (report?.needs === "format")
     return [h("p", { class: "note" }, needs), button(text.readLines, () => job.preview({ format: "todotxt" }))];
+  if (report?.needs === "encoding") return encodingQuestion(needs, error);
   if (needs) return [h("p", { class: "note" }, needs)];
   return error ? [h("p", { class: "late" }, ...failure(error)), button(t.retry, () => job.preview())] : [];
 }
@@ -189,7 +210,7 @@ function previewStep(): HTMLElement[] {
   };
   return [
     h("p", { tabindex: -1 }, h("strong", { dir: "auto" }, job.file()?.name ?? ""), " ", h("small", {}, program)),
-    h("div", { class: "line" }, ...destination(), dateOrder()),
+    h("div", { class: "line" }, ...destination(), encodingChoice(), dateOrder()),
     whenResult(h("div", { class: "stack", role: "alert" }), question),
     whenResult(h("div", { class: "stack" }), firstRows),
     whenResult(h("div", { class: "stack summary" }), summary),
