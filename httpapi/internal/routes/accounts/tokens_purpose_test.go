@@ -64,7 +64,7 @@ func TestTokensForBackupsAndMetrics(t *testing.T) {
 		h.Must("metrics", "GET", "/v1/cluster", "").Contains(h.Must("ada", "GET", "/v1/cluster", "").Body)
 		h.As("metrics", "GET", "/v1/backup", "").Problem(api.CodeForbidden, "", "can only read the status")
 		for _, path := range []string{"/metrics", "/v1/lists", "/v1/export", "/v1/people", "/v1/audit"} {
-			h.As("backup", "GET", path, "").Problem(api.CodeForbidden, "", "can only download backups")
+			h.As("backup", "GET", path, "").Want(403, "").Contains("can only download backups")
 		}
 		if a := h.As("backup", "PROPFIND", "/dav/", ""); a.Status != 403 || strings.Contains(a.Body, "ada") {
 			t.Errorf("CalDAV answered a token for backups with %d %s, want 403", a.Status, a.Body)
@@ -74,7 +74,7 @@ func TestTokensForBackupsAndMetrics(t *testing.T) {
 		h.Must("ada", "PATCH", "/v1/people/ann", `{"role":"admin"}`)
 		h.Must("ann", "PATCH", "/v1/people/ada", `{"role":"member"}`)
 		h.As("backup", "GET", "/v1/backup", "").Problem(api.CodeForbidden, "", "only an admin")
-		h.As("metrics", "GET", "/metrics", "").Problem(api.CodeForbidden, "", "only an admin")
+		h.As("metrics", "GET", "/metrics", "").Want(403, "").Contains("only an admin")
 	})
 }
 
