@@ -157,11 +157,11 @@ func TestSnapshotOnRequestNamesWhoNeedsIt(t *testing.T) {
 				t.Errorf("missed %d: got %+v, want %+v", missed, got, wantInstalled)
 			}
 
-			// A snapshot empties the follower's log, which does not count as dropping entries.
+			// A snapshot empties the follower's log, which does not count as dropping entries. Its return adds a mark.
 			d := s.describeLog(away, 0, 5)
-			emptied := d.First == d.Last+1 && d.Commit == before.Last && d.Entries == nil
+			emptied := d.First == before.Last+1 && d.Commit >= before.Last && uint64(len(d.Entries)) == d.Last-before.Last
 			if missed > 0 && !emptied {
-				t.Errorf("got %+v, want an empty log after entry %d", d, before.Last)
+				t.Errorf("got %+v, want a log that begins after entry %d", d, before.Last)
 			}
 			drops := s.countEventsAbout(events.EntriesDropped, leader) + s.countEventsAbout(events.EntriesDropped, away)
 			if drops != 0 {
