@@ -1,7 +1,6 @@
 package filter
 
 import (
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -177,15 +176,6 @@ func (n *node) asksPastByWeekday() bool {
 		return false
 	}
 	return n.field == fieldCreated || n.field == fieldUpdated || n.field == fieldCompleted
-}
-
-// countsBack reports whether a filter subtracts days from such a weekday, as in completed>=monday-7 & completed<monday.
-// That filter counts from the coming weekdays, as released scripts expect.
-func (n *node) countsBack() bool {
-	if n.asksPastByWeekday() && n.day.offsetDays < 0 {
-		return true
-	}
-	return slices.ContainsFunc(n.children, (*node).countsBack)
 }
 
 // startOfDay returns the first instant of a date in a zone, in Unix ms. It uses binary search, because a clock change can

@@ -83,9 +83,6 @@ type Matcher struct {
 	clock
 	root *test
 
-	// looksBack is set if a weekday is the last one for the fields of past events.
-	looksBack bool
-
 	// The texts of the current entry, each folded once for all terms.
 	title, notes folded
 	labels       []folded // by the index in tableRows
@@ -111,7 +108,6 @@ type test struct {
 // Bind prepares the filter for matching entries in a context.
 func (e *Expr) Bind(c Context) *Matcher {
 	m := &Matcher{clock: newClock(c), labels: make([]folded, len(tableRows))}
-	m.looksBack = !e.root.countsBack()
 	m.root = m.bind(e.root)
 	return m
 }
@@ -128,7 +124,7 @@ func (m *Matcher) bind(n *node) *test {
 		t.needle = fold.Append(nil, n.text)
 	case isDay:
 		t.date = n.day.resolve(m.now)
-		if m.looksBack && n.asksPastByWeekday() { // in completed>=monday, the last Monday is meant
+		if n.asksPastByWeekday() { // in completed>=monday, the last Monday is meant
 			t.date = n.day.resolveInPast(m.now)
 		}
 		t.dayStart = startOfDay(t.date, m.Zone)

@@ -7,8 +7,8 @@ import (
 	"todod/fsm/todo"
 )
 
-// For past events (created, updated, completed), a weekday means the last such day. For due, and in a filter that
-// subtracts days from the weekday, it means the coming one. Today counts as both.
+// For past events (created, updated, completed), a weekday means the last such day. For due, it means the coming
+// one. Today counts as both.
 // The numbers are days of December 2026: the 14th and 21st are Mondays, and the 11th and 18th are Fridays.
 func TestWeekdaysOfPastEvents(t *testing.T) {
 	noon := func(day int) time.Time { return time.Date(2026, 12, day, 12, 0, 0, 0, time.UTC) }
@@ -27,8 +27,10 @@ func TestWeekdaysOfPastEvents(t *testing.T) {
 			"updated<monday":                         {1, 13},
 			"created=fri":                            {lastFriday, lastFriday},
 			"completed>=monday & completed<monday+7": {14, 20},
-			"completed>=monday-7":                    {comingMonday - 7, 31},
-			"completed>=monday-7 & completed<monday": {comingMonday - 7, comingMonday - 1},
+			"completed>=monday-7":                    {7, 31},
+			"completed<monday-1":                     {1, 12},
+			"due=monday-1":                           {comingMonday - 1, comingMonday - 1},
+			"completed>=monday-7 & completed<monday": {7, 13},
 			"due=monday":                             {comingMonday, comingMonday},
 		} {
 			expr, err := Parse(text)
