@@ -107,9 +107,11 @@ func goldenTravellingValues(n *node) {
 		n.wantExpiring("here", "k")
 	}
 
-	// A copy has no TTL, and a moved value keeps its TTL.
-	n.want(todo.OK, as("val", todo.Op{Kind: todo.Copy, List: "here", ID: 1, To: "copied"}))
-	n.wantExpiring("copied")
+	// A copied value keeps its key and its TTL, and so does a moved one.
+	copyOp := todo.Op{Kind: todo.Copy, List: "here", ID: 1, To: "copied"}
+	n.want(todo.OK, as("val", copyOp))
+	n.want(todo.UIDTaken, as("val", copyOp))
+	n.wantExpiring("copied", "k")
 	n.want(todo.OK, as("val", moveToListOp("here", 1, "there")))
 	n.wantExpiring("here")
 	n.wantExpiring("there", "k")
@@ -149,4 +151,15 @@ func TestBackupNeedsVersion7OnlyAfterATTL(t *testing.T) {
 	restore(withTTL, restoredEpoch+1)
 	wantNeeds("after a restore with a TTL", 7)
 	n.wantExpiring("app", "k")
+}
+
+func TestCopiedValueHasNoKeyAtVersion8(t *testing.T) {
+	n := newNode(t)
+	n.do(versionCommand(8))
+	n.want(todo.OK, todoCommand(valueOp("app", "k", "up", 30)))
+
+	copied := n.want(todo.OK, todoCommand(todo.Op{Kind: todo.Copy, List: "app", ID: 1, To: "staging"})).Items[0].Entry
+	if more := copied.More.Get(); more.UID != "" || more.TTL != 0 {
+		t.Errorf("the copy has the key %q and the TTL %d, want neither", more.UID, more.TTL)
+	}
 }

@@ -41,6 +41,9 @@ func (op *Op) checkKey() error {
 	return nil
 }
 
+// titleIsKey reports whether an entry has the title that the put of a value gives it.
+func (e *Entry) titleIsKey() bool { return e.Title != "" && e.Title == e.More.Get().UID }
+
 // takesKey reports whether the operation may name its to-do by key.
 func (op *Op) takesKey() bool {
 	return op.Kind == Put || op.Kind == Delete || op.Kind == Check || op.Kind == Patch && op.Action == 0
