@@ -99,8 +99,12 @@ func goldenToDosNeverExpire(n *node) {
 func goldenTravellingValues(n *node) {
 	n.want(todo.OK, as("val", valueOp("here", "k", "up", todo.MaxTTL)))
 
-	// A put without a TTL, a completion and a delete each end the TTL. Their undo brings it back.
-	for _, change := range []todo.Op{valueOp("here", "k", "up", 0), doneOp("here", 1), deleteOp("here", 1)} {
+	// An edit keeps the TTL.
+	n.want(todo.OK, as("val", doneOp("here", 1)))
+	n.wantExpiring("here", "k")
+
+	// A put without a TTL, another title and a delete each end the TTL. Their undo brings it back.
+	for _, change := range []todo.Op{valueOp("here", "k", "up", 0), titleOp("here", 1, "Milk"), deleteOp("here", 1)} {
 		changed := n.want(todo.OK, as("val", change))
 		n.wantExpiring("here")
 		n.want(todo.OK, as("val", todo.Op{Kind: todo.Undo, Rev: changed.Rev}))
@@ -161,5 +165,15 @@ func TestCopiedValueHasNoKeyAtVersion8(t *testing.T) {
 	copied := n.want(todo.OK, todoCommand(todo.Op{Kind: todo.Copy, List: "app", ID: 1, To: "staging"})).Items[0].Entry
 	if more := copied.More.Get(); more.UID != "" || more.TTL != 0 {
 		t.Errorf("the copy has the key %q and the TTL %d, want neither", more.UID, more.TTL)
+	}
+}
+
+func TestEditEndsALifetimeAtVersion8(t *testing.T) {
+	n := newNode(t)
+	n.do(versionCommand(8))
+	n.want(todo.OK, todoCommand(valueOp("app", "k", "up", 30)))
+
+	if edited := n.want(todo.OK, todoCommand(doneOp("app", 1))).Items[0].Entry; edited.More.Get().TTL != 0 {
+		t.Errorf("the edited value has the TTL %d, want none", edited.More.TTL)
 	}
 }

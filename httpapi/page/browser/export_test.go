@@ -56,3 +56,23 @@ func TestListMovesWithItsPhotos(t *testing.T) {
 		b.waitText(".summary", remark)
 	}
 }
+
+func TestValuesInADuplicateAndAnExport(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	call(t, node, "POST", "/v1/batch", object{"commands": []object{
+		{"op": "put", "list": "app", "key": "db", "value": "main"},
+		{"op": "put", "list": "app", "key": "web1", "value": "up", "ttl": 3600},
+	}})
+
+	b := open(t, node, "/list/app")
+	b.fromListMenu("Duplicate")
+	b.waitText("h1", "app copy")
+	if got := b.eval(`fetch("/v1/lists/app copy/values/db").then(r => r.text())`); got != "main" {
+		t.Errorf("the duplicate has %q under the key, want main", got)
+	}
+
+	b.visit("/settings/import")
+	b.saved("Download")
+	b.waitText(".left-out", "2 values with a lifetime are not in the file.")
+}
