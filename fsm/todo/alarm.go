@@ -11,6 +11,9 @@ type Alarm struct {
 type Watermark struct {
 	At   int64 // covers all alarms up to this instant, Unix ms
 	Wall int64 // covers floating alarms up to this local time, so they do not ring again in another time zone
+
+	// SetAt is when the to-do got its time or its reminders, in Unix ms, or 0 if that is unknown. Alarms up to it have never rung.
+	SetAt int64
 }
 
 // Over reports whether an alarm is over.
@@ -18,7 +21,7 @@ func (m Watermark) Over(a Alarm) bool { return a.At <= m.At || a.Wall != 0 && a.
 
 // Rang returns the watermark after an alarm has rung.
 func (m Watermark) Rang(a Alarm) Watermark {
-	return Watermark{At: max(m.At, a.At), Wall: max(m.Wall, a.Wall)}
+	return Watermark{At: max(m.At, a.At), Wall: max(m.Wall, a.Wall), SetAt: m.SetAt}
 }
 
 // Rings reports whether a to-do may have alarms: it is open and has reminders.

@@ -44,7 +44,30 @@ func Next(e *todo.Entry, watermark todo.Watermark, clock due.Clock) (first todo.
 	for _, remind := range e.More.Remind {
 		f.reminder(e, remind)
 	}
+	if missedAllRelative(e, series, watermark.SetAt, clock) {
+		f.occurrence(series.Current(), atDueTime, recur.Trigger{})
+	}
 	return f.first, f.found
+}
+
+// atDueTime is the reminder that rings when a to-do is due.
+const atDueTime = "PT0S"
+
+// missedAllRelative reports whether a to-do has reminders that count from its time, and all had passed when it got them
+// at setAt. Such a to-do rings once when it is due.
+func missedAllRelative(e *todo.Entry, series *recur.Series, setAt int64, clock due.Clock) bool {
+	if setAt == 0 {
+		return false
+	}
+	then := finder{series: series, watermark: todo.Watermark{At: setAt}, clock: clock}
+	hasRelative := false
+	for _, remind := range e.More.Remind {
+		if isDuration := strings.Contains(remind, "P"); isDuration {
+			hasRelative = true
+			then.occurrence(series.Current(), remind, series.Triggers[remind])
+		}
+	}
+	return hasRelative && !then.found
 }
 
 // maxRepetitions limits the further rings of one alarm, because each one sends messages.
@@ -71,7 +94,7 @@ func (f *finder) reminder(e *todo.Entry, remind string) {
 	dueAt, _ := due.At(e, f.clock.Zone)
 	if !relative && instant.Equal(dueAt) && strings.Contains(e.More.X, `"ical_`) {
 		// Data format 1 stored a calendar program's alarm at the due time as an instant.
-		remind = "PT0S"
+		remind = atDueTime
 		relative = true
 	}
 

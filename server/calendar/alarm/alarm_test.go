@@ -141,3 +141,35 @@ func BenchmarkNext(b *testing.B) {
 		}
 	}
 }
+
+// Each to-do gets its time at 7:30 in Berlin, which is 6:30 in UTC.
+func TestMissedRemindersRingWhenDue(t *testing.T) {
+	setAt := instant(t, "2026-12-24T06:30:00Z").UnixMilli()
+	for text, want := range map[string]string{
+		"2026-12-24 08:00 remind=-PT1H":                           "2026-12-24T07:00:00Z",
+		"2026-12-24 08:00 remind=-P1D,-PT1H":                      "2026-12-24T07:00:00Z",
+		"2026-12-24 remind=-P1D":                                  "2026-12-24T08:00:00Z",
+		"2026-12-24 08:00 remind=-PT1H,2026-12-24T06:40:00Z":      "2026-12-24T06:40:00Z 2026-12-24T07:00:00Z",
+		"2026-12-24 08:00 remind=-PT1H repeat=FREQ=DAILY;COUNT=2": "2026-12-24T07:00:00Z 2026-12-25T06:00:00Z",
+
+		// A reminder is still to come, none is relative, or the to-do is overdue.
+		"2026-12-24 08:00 remind=-PT1H,-PT15M":         "2026-12-24T06:45:00Z",
+		"2026-12-24 08:00 remind=-PT1H,PT1H":           "2026-12-24T08:00:00Z",
+		"2026-12-24 08:00 remind=2026-12-24T06:00:00Z": "",
+		"2026-12-24 07:00 remind=-PT1H":                "",
+	} {
+		var got []string
+		mark := todo.Watermark{At: setAt, SetAt: setAt}
+		for len(got) < 10 {
+			a, ok := Next(entry(text), mark, clockIn(t, "Europe/Berlin"))
+			if !ok {
+				break
+			}
+			got = append(got, utcText(a))
+			mark = mark.Rang(a)
+		}
+		if rings := strings.Join(got, " "); rings != want {
+			t.Errorf("%s rings at %q, want %q", text, rings, want)
+		}
+	}
+}
