@@ -89,8 +89,22 @@ func TestPostponeWithoutADayNeverMovesEarlier(t *testing.T) {
 			"+home: late 2131-03-08, +home: passport 2131-04-09, +home: vet 2131-03-09 09:00", "3 to-dos of home would be postponed"},
 		{"postpone home --filter open --dry-run", "", 0, "", "would be postponed home 3"},
 		{"postpone home 1 --to tomorrow", "", 0, passportIsNow + "2131-03-08", ""},
-		{"postpone home 1 --yes", "", 0, passportIsNow + "2131-03-08", ""},
+		{"postpone home 1 --yes", "", 0, passportIsNow + "2131-04-09", ""},
 	})
+
+	for line, want := range map[string]string{
+		"postpone home 1":               passportIsNow + "2131-04-09",
+		"postpone home --filter id=1":   passportIsNow + "2131-04-09",
+		"postpone home 2":               "-home: late 2131-03-01, +home: late 2131-03-08",
+		"postpone home 1 --to tomorrow": passportIsNow + "2131-03-08",
+	} {
+		if got := h.changes(func() { h.script(line) }); got != want {
+			t.Errorf("in a script, todo %s changes %q, want %q", line, got, want)
+		}
+	}
+	if out := h.script("postpone home --filter id=1"); out != "postponed home 1\n" {
+		t.Errorf("a script gets %q, want only the list and the id", out)
+	}
 }
 
 func TestPostponingByFilterMakesNoRequestForEachToDo(t *testing.T) {

@@ -24,13 +24,13 @@ func commandLines(t *testing.T) []string {
 		return all[random.IntN(len(all))]
 	}
 	const lists = "home|home|work|work|rent|2|key:a|-l work"
-	const titles = "buy milk|buy_bread|pay rent|rent|report|room 12|2 eggs|key:gh-12|today|week|note"
+	const titles = "buy milk|buy_bread|pay rent|rent|report|room 12|2 eggs|key gh-12|today|week|note"
 	add := func() string {
 		return "add " + pick(lists) + " " + pick(titles) + " " +
 			pick("||friday|p1 #shop|every monday|--date 2131-04-01|--notes --json|-- --due|--literal|--parent 1")
 	}
 	which := func() string {
-		return pick(lists+"|home|work|||nowhere") + " " + pick("1|2|3|4|5|6|7|8|1|2|3|1 2|2-4|3,5|99|2131-05-06||"+titles)
+		return pick(lists+"|home|work|||nowhere") + " " + pick("1|2|3|4|5|6|7|8|1|2|3|1 2|2-4|3,5|99|2131-05-06|key:gh-12||"+titles)
 	}
 
 	var lines []string
@@ -40,7 +40,7 @@ func commandLines(t *testing.T) []string {
 	for len(lines) < scriptLines {
 		line := pick("done W|done W|undone W|undone W|show W|show W -o csv|history W|rm W|restore W|mv W work|mv W home --copy|" +
 			"order W --first|order W --after 2|edit W --priority 2|edit W --title --due|edit W --date friday|edit W --add-tag x|" +
-			"edit W --no-date|edit W --add-note more|edit W --parent 0|edit W friday|postpone W|postpone W --to monday|postpone W monday|" +
+			"edit W --no-date|edit W --add-note more|edit W --parent 0|edit W friday|postpone W --to tomorrow|postpone W --to monday|postpone W monday|" +
 			"comment W 5 apples|comment W|skip W|reopen W|snooze W --end|rm W --purge|done W -o json|done W --key KEY|" +
 			"A|A|A|A -o json|A --key KEY|ls L|ls L --done=false --due friday|ls L --parent 1|ls|ls --all|list L|list|" +
 			"list L --sort title|lists|trash L|undo|redo|search milk|filter this week|stats||done L -f #shop|" +
