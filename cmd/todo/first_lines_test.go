@@ -69,7 +69,32 @@ func TestClearDone(t *testing.T) {
 	h.script("done work 1")
 	h.check([]example{{"clear done", "2", 0, "-work: report done", "1) home 2: fence"}})
 	h.script("undone home 3", "add home brush --done --parent 3")
-	h.want("rm home done", []string{"y"}, 0, "removed home 2", "2 subtasks went too")
+	h.want("rm home done", []string{"y"}, 0, "kept home 2", "removed home 4", "!removed home 2")
+}
+
+func TestRemovingDoneToDosSparesOpenWork(t *testing.T) {
+	h := newHousehold(t, "add trip Trip", "add trip Refund --parent 1", "done trip 1",
+		"add trip Clean 2131-03-08 --repeat weekly", "add trip Floor --parent 3 --done", "add trip Tickets --done")
+	const kept, tickets = "kept trip 1 4,", "-trip: Tickets done"
+	h.check([]example{
+		{"rm trip done", "y", 0, tickets, kept},
+		{"rm trip --filter done", "y", 0, tickets, kept},
+		{"rm trip --filter done --yes", "", 0, tickets, kept},
+		{"rm trip --filter done --dry-run", "", 0, "", kept},
+		{"rm trip 1", "", 0, "-trip: Refund, -trip: Trip done", "1 subtask went too"},
+	})
+
+	// A subtask that is added while the question waits counts too.
+	for line, want := range map[string]int{"rm trip done": 3, "rm trip --filter done": 4} {
+		screen, code := h.typed(line, func() string {
+			h.script("add trip Receipt --parent 5")
+			return "y"
+		})
+		if code != want {
+			t.Fatalf("todo %s exits with %d, want %d:\n%s", line, code, want, screen)
+		}
+		h.script("rm trip --filter Receipt")
+	}
 }
 
 func TestPostponeCountsFromTheDueDate(t *testing.T) {

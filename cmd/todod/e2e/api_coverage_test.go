@@ -208,6 +208,15 @@ func (d *day) bulk() {
 		}
 	}
 	d.send(400, "POST", d.path("shop", "/bulk"), `{"filter":"id>=1","op":"patch","uid":"of all"}`) // uids must be unique
+
+	// A delete spares a done to-do with an open subtask, which is Six eggs.
+	d.sendOK("POST", d.path("shop", "/bulk"), `{"filter":"Milk","op":"patch","done":true}`)
+	spared := decoded[api.BulkResult](d.walk, d.sendOK("POST", d.path("shop", "/bulk"), `{"filter":"id=3","op":"delete"}`))
+	if fmt.Sprint(spared.IDs, spared.Kept) != "[] [3]" {
+		d.t.Errorf("the delete gave %+v, want that it keeps 3", spared)
+	}
+	d.sendOK("POST", d.path("shop", "/bulk"), `{"filter":"Milk","op":"patch","done":false}`)
+
 	d.wantTitles(shop, "Clean the kitchen", "Bins out", "Milk", "Six eggs", "Flour")
 	d.wantTitles(other, "Flour", "Yeast", "Yeast")
 }

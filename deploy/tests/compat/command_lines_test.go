@@ -44,7 +44,7 @@ func commandLines(t *testing.T) []string {
 			"comment W 5 apples|comment W|skip W|reopen W|snooze W --end|rm W --purge|done W -o json|done W --key KEY|" +
 			"A|A|A|A -o json|A --key KEY|ls L|ls L --done=false --due friday|ls L --parent 1|ls|ls --all|list L|list|" +
 			"list L --sort title|lists|trash L|undo|redo|search milk|filter this week|stats||done L -f #shop|" +
-			"edit L -f has:date --add-tag y|rm L -f done -n|postpone L -f #shop --to friday")
+			"edit L -f has:date --add-tag y|rm L -f open -n|postpone L -f #shop --to friday")
 		key := "0123456789abcdef" + pick("a|b|c|d|e|f|g|h") + pick("a|b|c|d|e|f|g|h")
 		line = strings.NewReplacer("W", which(), "A", add(), "L", pick(lists), "KEY", key).Replace(line)
 		lines = append(lines, pick("-|-|home|work")+" "+line)

@@ -271,7 +271,11 @@ func TestChangeAWholeList(t *testing.T) {
 		waitStored(t, node, "home", "done", done)
 	})
 	b.step(t, "delete done spares open subtasks and the steps of a repeat", func(t *testing.T) {
-		choose("Delete done")
+		b.followLink(b.eval(`location.pathname`) + "?by=done")
+		b.touchText("h2 button", "Delete done")
+		b.waitText(".ask", "2 done to-dos stay")
+		b.touchText(".ask button", "Delete")
+		b.wait(`!document.querySelector("dialog") && !history.state?.layers && !location.search`)
 		waitStored(t, node, "home", "title", "Socks|Food|Rice|Tyres|Front")
 		b.waitText(".toast.on", "Deleted 3 done to-dos")
 		b.touchText(".toast button", "Undo")

@@ -11,7 +11,7 @@ import { problemText } from "../data/problems.ts";
 import { listPath, navigate, route } from "../data/route.ts";
 import { lists, mayWrite } from "../data/store.ts";
 import { connected } from "../data/stream.ts";
-import { deleteDone, duplicate, readDeletable, type Stored, untickAll } from "../data/whole_list.ts";
+import { deleteDone, duplicate, nothingDeleted, planDeleteDone, type Stored, untickAll } from "../data/whole_list.ts";
 import { isOrdered, screenEntries, selecting } from "../ui/actions.ts";
 import { ask } from "../ui/ask.ts";
 import { isPhone } from "../ui/dock.ts";
@@ -43,10 +43,11 @@ async function openDuplicate(list: string): Promise<void> {
 /** askAndDeleteDone says what the list will forget, and deletes its done to-dos if the user agrees. */
 export async function askAndDeleteDone(list: string): Promise<void> {
   if (!connected()) return toast(words.needsConnection);
-  const going = await readDeletable(list).catch(() => undefined); // deleteDone reports what is wrong
-  if (going?.length === 0) return toast(words.nothingToDelete);
-  const question = going ? words.deleteAsk(going.length) : TEXTS("listHead").deleteDone;
-  if (!(await ask(question, words.forgets, t.Delete))) return;
+  const plan = await planDeleteDone(list).catch(() => undefined); // deleteDone reports what is wrong
+  if (plan?.going === 0) return toast(nothingDeleted(plan));
+  const question = plan ? words.deleteAsk(plan.going) : TEXTS("listHead").deleteDone;
+  const details = plan?.kept ? `${words.forgets} ${words.keptDone(plan.kept)}` : words.forgets;
+  if (!(await ask(question, details, t.Delete))) return;
   if (route().query.get("by") === "done") navigate(lastTabPath(list)); // that view will be empty
   await deleteDone(list).then(report, (error) => toast(problemText(error)));
 }

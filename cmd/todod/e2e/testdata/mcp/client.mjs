@@ -94,6 +94,14 @@ const deleted = await call("delete_entry", plants);
 assert.deepEqual(await titles({ list: "home" }), ["Milk"]);
 await call("undo", { rev: deleted.rev });
 
+// A done entry stays while it has an open subtask.
+const trip = { list: "home", id: (await call("add_entry", { list: "home", quick: "Trip" })).entry.id };
+const refund = { list: "home", id: (await call("add_entry", { list: "home", quick: "Refund", parent: trip.id })).entry.id };
+await call("complete_entry", { ...trip, etag: (await call("get_entry", trip)).etag });
+await refused("delete_entry", trip, /open subtask/);
+await call("delete_entry", refund);
+await call("delete_entry", trip);
+
 // Gemini refuses a list of types, and some clients then send the value as a string.
 for (const tool of (await client.listTools()).tools) {
   for (const [name, { type }] of Object.entries(tool.inputSchema.properties)) assert.equal(typeof type, "string", `${tool.name} ${name}`);
