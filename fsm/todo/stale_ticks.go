@@ -59,18 +59,19 @@ func (tx *Txn) dropsTick(op *Op, listNum uint64, e *Entry) bool {
 }
 
 // parentRepeated reports whether a repeating ancestor of subtask e has gone to another occurrence since the user completed
-// the subtask. The user has not seen the changes after the time op.Made, nor those from the subtask's next rev on.
+// the subtask. That was at the time op.Made. Without that time, it was before the subtask got its next rev.
 func (tx *Txn) parentRepeated(op *Op, listNum uint64, e Entry) bool {
 	if e.More.Get().Repeat != "" || e.More.Get().Parent == 0 { // it follows its own repeat, or none
 		return false
 	}
 	firstUnseenRev := uint64(math.MaxUint64)
-	if tx.follows(rule.LateTicksCountOnce) {
+	if op.Made == 0 {
+		if !tx.follows(rule.LateTicksCountOnce) {
+			return false
+		}
 		for t := range tx.tracesSince(listNum, e.ID, op.Seen) {
 			firstUnseenRev = t.Rev
 		}
-	} else if op.Made == 0 { // not sent late
-		return false
 	}
 
 	steps := 0 // occurrences forwards minus occurrences back
