@@ -41,6 +41,11 @@ func (c *Command) checkSeen(i int) error {
 	return nil
 }
 
+// sawLostRev reports whether a tick names a rev of changes that the cluster has lost.
+func (tx *Txn) sawLostRev(op *Op, e *Entry) bool {
+	return op.Seen != 0 && op.Seen != e.Rev && tx.follows(rule.LateTicksCountOnce) && tx.view.Skipped(op.Seen)
+}
+
 // dropsTick reports whether a tick of an open to-do has no effect, because the to-do was completed, reopened or skipped after Op.Seen.
 // The ticks of its subtasks that follow in the batch are dropped with it.
 func (tx *Txn) dropsTick(op *Op, listNum uint64, e *Entry) bool {

@@ -25,7 +25,7 @@ var (
 const (
 	ifItStays    = "If the error stays"
 	recoverSteps = "'todod recover --help'"
-	ifNoLeader   = "if they cannot elect one, follow the steps of " + recoverSteps
+	ifNoLeader   = "if none is elected, follow " + recoverSteps
 )
 
 // settle starts those of the nodes that have not run yet, and does what they say until all of them know a leader.

@@ -25,7 +25,7 @@ func TokenStep(id string) string { return "Run 'todod token --replace " + id + "
 
 // ResetStepsAfterDamage is ResetSteps for a damaged member, which cannot know whether the other nodes are damaged too.
 func ResetStepsAfterDamage(id string) advice.Steps {
-	const checkLeader = "Check in 'todod status' on a member that the other nodes have a leader: " +
-		"if they cannot elect one, follow the steps of 'todod recover --help' instead"
-	return append(advice.Steps{checkLeader}, ResetSteps(id)...)
+	steps := ResetSteps(id)
+	steps[0] += ", and that a node leads: if none is elected, follow 'todod recover --help' instead"
+	return steps
 }

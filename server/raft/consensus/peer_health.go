@@ -327,7 +327,8 @@ func (h *peerHealth) onPong(p *peerState, reply pong, identity peer.Identity, ro
 		h.g.port.Only(p.id, boot, previousBoot)
 	}
 
-	if previousBoot != boot || wasDown {
+	hasConnected := previousBoot != boot || wasDown
+	if hasConnected && !h.g.cfg.NoMarkAtConnect {
 		h.g.divergence.requestMark()
 	}
 

@@ -34,6 +34,7 @@ func LabNodeCommand() *cobra.Command {
 			return fmt.Errorf("listen for other nodes: %w", err)
 		}
 		f.cfg.Listener, f.cfg.Dial = listener, network.Dial
+		f.cfg.NoMarkAtConnect = true
 		f.onServing = func(node *server.Node) {
 			network.Obey(node, cmd.InOrStdin(), cmd.OutOrStdout())
 			os.Exit(cli.Done) // the lab has ended, so nobody needs the data

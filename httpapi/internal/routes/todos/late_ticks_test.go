@@ -74,3 +74,19 @@ func TestUndoPassesOccurrencesOfASubtask(t *testing.T) {
 	}
 	w.Do("GET", "/v1/lists/home/entries/2", "").Want(404, "")
 }
+
+// After an image was restored, the to-do that the user saw is lost, and another one may have its id. A rev from before an
+// ordinary restart still counts.
+func TestTickOfALostRevIsRefused(t *testing.T) {
+	t.Parallel()
+	w, keptRev := weeklyBins(t)
+	w.Node.SkipRevs()
+	w.Do("PATCH", "/v1/lists/home/entries/2", `{"title":"Glass"}`).Want(200, "")
+
+	lostRev := keptRev + 1
+	tick := fmt.Sprintf(`{"commands":[{"op":"patch","list":"home","id":2,"done":true,"seen_rev":%d}]}`, lostRev)
+	w.Do("POST", "/v1/batch", tick).Problem(api.CodeGone, "not_applied", "the cluster has lost that change")
+	if !tickAsSeen(w, "home", 2, keptRev).Done {
+		t.Error("a tick from before the restart did not count")
+	}
+}
