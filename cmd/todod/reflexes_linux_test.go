@@ -250,5 +250,5 @@ func (c *console) testRepairs() {
 	damaged := c.nodes[1]
 	must(c.t, os.Remove(filepath.Join(damaged.Data, damaged.ID, "raft.db")))
 	serve := c.run(strings.Join(damaged.Command(), " ")+" --log-level error", 73)
-	serve.WantText("3. Run 'todod token --replace n2' on that member. 4. ")
+	serve.WantText("2. Run 'todod token --replace n2' on that member. 3. ")
 }
