@@ -101,17 +101,22 @@ func TestDetailsShowALifetime(t *testing.T) {
 	b := open(t, node, "/list/app/1")
 	const note = `aside [data-field="notes"] .skips`
 
-	b.waitText(note, "Expires 24 hours after it was last stored. An edit or a tick makes it permanent.")
+	b.waitText(note, "Expires 24 hours after its last change.")
 	b.click("aside .notes")
 	b.keys("2" + kb.Tab)
-	waitStored(t, node, "app", "ttl", "<nil>")
-	b.wait(query(note) + ".hidden")
+	waitStored(t, node, "app", "notes", "n12")
+	waitStored(t, node, "app", "ttl", "86400")
 
 	put(3690)
 	b.waitText(note, "Expires 1 hour, 1 minute")
 	b.waitText(note, "30 seconds after")
 	b.click("aside .head input")
-	waitStored(t, node, "app", "ttl", "<nil>")
+	waitStored(t, node, "app", "done", "true")
+	waitStored(t, node, "app", "ttl", "3690")
+
+	// A put without a lifetime makes the value permanent.
+	call(t, node, "POST", "/v1/batch", object{"commands": []object{{"op": "put", "list": "app", "key": "lock", "value": "n1"}}})
+	b.wait(query(note) + ".hidden")
 }
 
 func TestHugeListHidesNoOther(t *testing.T) {
