@@ -45,11 +45,6 @@ func (s *sim) describeLogEnd(id string) LogDescription {
 func TestVotesAndDroppedEntriesAreReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out lockedBuffer
-		logged := func() string {
-			out.mu.Lock()
-			defer out.mu.Unlock()
-			return out.String()
-		}
 		s := newSim(t)
 		s.markEvery = time.Hour // so that no audit adds entries to the log
 		s.set = func(c *Config) { c.Logger = slog.New(slog.NewTextHandler(&out, nil)) }
@@ -82,9 +77,9 @@ func TestVotesAndDroppedEntriesAreReported(t *testing.T) {
 
 		// Nothing is logged in the second minute of the partition.
 		time.Sleep(time.Minute)
-		quiet := logged()
+		quiet := out.String()
 		time.Sleep(time.Minute)
-		if more := strings.TrimPrefix(logged(), quiet); more != "" {
+		if more := strings.TrimPrefix(out.String(), quiet); more != "" {
 			t.Errorf("the nodes keep logging during a partition:\n%s", more)
 		}
 
@@ -101,7 +96,7 @@ func TestVotesAndDroppedEntriesAreReported(t *testing.T) {
 			t.Errorf("%s missed the election, but reports a vote for %s", old, vote)
 		}
 		for _, line := range []string{`msg="vote granted"`, `msg="entries dropped" node=` + old} {
-			if !strings.Contains(logged(), line) {
+			if !strings.Contains(out.String(), line) {
 				t.Errorf("the info log lacks %s", line)
 			}
 		}

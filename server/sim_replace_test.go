@@ -185,8 +185,6 @@ func (w *world) checkNoResetAdvised() {
 
 // warning returns the first logged warning that has both texts, or "".
 func (w *world) warning(a, b string) string {
-	w.warnings.mu.Lock()
-	defer w.warnings.mu.Unlock()
 	for line := range strings.Lines(w.warnings.String()) {
 		if strings.Contains(line, a) && strings.Contains(line, b) {
 			return line
