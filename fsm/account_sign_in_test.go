@@ -259,7 +259,7 @@ func TestChangesHideUnreadableLists(t *testing.T) {
 		t.Errorf("bob sees %q, want %q", got, want)
 	}
 
-	// A new share begins anew, so those changes and "later" stay hidden.
+	// A new share shows no earlier changes, so those changes and "later" stay hidden.
 	n.do(as("ann", shareOp("open", "bob", todo.Read)))
 	want = "15ann/open0 15ann/open0 15ann/open0 5ann/open0 15ann/open0"
 	if got := see("bob"); got != want {

@@ -47,7 +47,7 @@ func TestAResetLeavesOnlyPrivateReminders(t *testing.T) {
 		wantReminders(h, 5*time.Minute, "ann Bins", "ann Locks", "ann Roses", "bob Pills")
 		h.WantNotices(time.Second)
 
-		// Signing in confirms nothing, because whoever had his password may have added the target.
+		// Signing in does not confirm the target, because it may have been added with a stolen password.
 		welcome := h.Must("", "POST", "/v1/welcome", `{"code":"`+reset.Code()+`","password":"a long new password"}`)
 		h.Secrets["bob"] = sessionOf(t, welcome)
 		h.Must("bob", "GET", "/v1/reminders", "").Contains(`"unconfirmed":true`)
