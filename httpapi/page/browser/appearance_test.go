@@ -252,3 +252,15 @@ func TestListColoursAreStable(t *testing.T) {
 	}
 	b.wait(`new Set([...document.querySelectorAll(".side .lists .dot")].map(e => getComputedStyle(e).backgroundColor)).size === 3`)
 }
+
+// saveAtBothWidths saves screenshots for a phone and for a desktop, if PICTURES is set.
+func (b *tab) saveAtBothWidths(name string) {
+	b.t.Helper()
+	if os.Getenv("PICTURES") == "" {
+		return
+	}
+	b.size(390, 844, "light")
+	b.saveScreenshot(name + "-390")
+	b.size(1280, 800, "light")
+	b.saveScreenshot(name + "-1280")
+}

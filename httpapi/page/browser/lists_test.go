@@ -53,8 +53,9 @@ func TestEditLists(t *testing.T) {
 
 	b.click(`.side h2 button`)
 	b.waitFocusOn("dialog input")
-	b.write("work") // the renamed list had it
-	b.keys(kb.Enter)
+	b.retype("dialog input", "..")
+	b.waitText("dialog .late", "cannot be named")
+	b.retype("dialog input", "work") // the renamed list had it
 	b.waitText("h1", "work")
 	b.waitText(".empty", "Nothing on this list")
 	waitFor(t, "0", func() string {

@@ -61,20 +61,6 @@ func TestFilter(t *testing.T) {
 	b.waitRows("Plumber", "Bank")
 }
 
-// Deleted to-dos can be put back from the trash.
-func TestTrash(t *testing.T) {
-	t.Parallel()
-	node := start(t, 1)[0]
-	add(t, node, "home", "Milk")
-	b := open(t, node, "/trash")
-	b.waitText(".empty", "Empty.")
-	call(t, node, "DELETE", "/v1/lists/home/entries/1", nil)
-	b.waitRows("Milk")
-	b.click("li.row button")
-	waitFor(t, "Milk", func() string { return stored(t, node, "home", "title") })
-	b.waitRows()
-}
-
 // No screen loads from another origin, violates the policy or renders a title as HTML.
 func TestContentSecurityPolicy(t *testing.T) {
 	t.Parallel()

@@ -25,7 +25,7 @@ const words = TEXTS("listSheet");
 const colours = ["", "#c4514a", "#c2703d", "#b4912f", "#5b9a56", "#2f9490", "#3d7fc4", "#9467b8", "#7d8b90"];
 
 /** nameAndTitle turns text into a valid list name. If it had to replace characters, the text becomes the title. */
-function nameAndTitle(text: string): { name: string; title: string } {
+export function nameAndTitle(text: string): { name: string; title: string } {
   const name = text.replace(/[/\p{Cc}]/gu, "-");
   return { name, title: name === text ? "" : text };
 }
@@ -50,8 +50,9 @@ async function saveList(list: string, text: string, colour: string, quiet: boole
 }
 
 /** nameProblem says why a list, or a new list, cannot have a name. It returns "" if it can. */
-function nameProblem(text: string, list?: string): string {
+export function nameProblem(text: string, list?: string): string {
   if (!text) return t.nameMissing;
+  if (text === "." || text === "..") return words.onlyDots;
   if (list && text === ownTitle(list)) return "";
   const other = findList(list?.includes("/") ? `${list.split("/")[0]}/${text}` : text);
   return other === undefined || other === list ? "" : words.listExists;

@@ -1,15 +1,15 @@
 // The trash screen: lists and to-dos that were deleted, newest first.
 
-import { type Child, each, effect, h, signal } from "../base/view.ts";
+import { each, effect, h, signal } from "../base/view.ts";
 import { outage } from "../data/client.ts";
 import { getUpTo } from "../data/pages.ts";
-import { editEntries, editList, pendingDeletions } from "../data/changes.ts";
-import { instantText } from "../base/dates.ts";
+import { editEntries, pendingDeletions } from "../data/changes.ts";
 import { listDot, listTitle } from "../ui/row.ts";
 import { commentCount } from "../ui/row_texts.ts";
 import { type ScreenSpec, emptyState, scroller } from "../ui/screen.ts";
 import { keyOf, lists, mayWrite, storedEntries } from "../data/store.ts";
 import { toast } from "../ui/toast.ts";
+import { deletedListRows, goneRow } from "./trash_rows.ts";
 import "./trash.css";
 import { t } from "../base/messages.ts";
 import type { Entry, List } from "../base/types.ts";
@@ -24,12 +24,6 @@ interface Trashed extends Entry {
 const text = TEXTS("trash");
 
 const rowsAtOnce = 1000;
-
-/** goneRow returns the row of a deleted to-do or list. It has a button in place of a box. */
-function goneRow(title: string, deleted: string, button: HTMLElement, ...facts: Child[]): HTMLElement {
-  const meta = h("div", { class: "meta" }, h("time", {}, instantText(deleted)), ...facts);
-  return h("li", { class: "row gone" }, h("div", { class: "content" }, h("span", { dir: "auto" }, title), meta), button);
-}
 
 export function screen(): ScreenSpec {
   const rows = scroller();
@@ -46,8 +40,7 @@ export function screen(): ScreenSpec {
     const page = await getUpTo<"lists", List>(1000, "lists", "/v1/lists", { deleted: "true" }).catch(() => undefined);
     if (!page || number < shownLoad) return; // a later load has overtaken this one
     shownLoad = number;
-    const newest = new Map(page.lists.sort((a, b) => a.deleted!.localeCompare(b.deleted!)).map((l) => [l.name, l])); // a restore picks the newest list of a name
-    deleted.set([...newest.values()].reverse());
+    deleted.set(page.lists); // the node puts the newest of a name first
     const all = await getUpTo<"trash", Trashed>(wantedRows, "trash", "/v1/trash").catch(() => undefined);
     if (!all || number < shownRowsLoad) return;
     shownRowsLoad = number;
@@ -73,16 +66,9 @@ export function screen(): ScreenSpec {
     const node = goneRow(e.title, e.deleted, restoreButton, h("span", {}, listDot(() => e.list), h("bdi", {}, listTitle(e.list))), commentCount(e) > 0 && h("span", {}, t.comments(commentCount(e))));
     return { node, update() {} };
   });
-  const listRows = h("ul", { class: "list" });
-  each(listRows, deleted, (l) => `${l.name} ${l.deleted}`, (l) => {
-    const title = l.title ?? l.name;
-    const restore = () => editList({ op: "restore", list: l.name, as: lists().has(l.name) ? `${l.name} 2` : undefined }, t.wasPutBack(title));
-    const node = goneRow(title, l.deleted!, h("button", { onclick: restore }, t.putBack), h("span", {}, listDot(() => l.name), t.listWith(l.entries)));
-    return { node, update() {} };
-  });
   const empty = () => import("./empty_trash.ts").then((m) => m.emptyTrash(load)).catch((error) => toast(String(error)));
   rows.append(h("p", { class: "more trash-tools", hidden: () => deleted().length === 0 && !trash()?.length }, h("button", { class: "link", onclick: empty }, text.empty)));
-  rows.append(listRows, list, emptyState(() => deleted().length > 0 || !trash() || shown().length > 0 || hasOlder(), () => text.none));
+  rows.append(deletedListRows(deleted), list, emptyState(() => deleted().length > 0 || !trash() || shown().length > 0 || hasOlder(), () => text.none));
   const isOffline = (): boolean => outage() === "offline";
   const older = h("button", { class: "link", onclick: loadOlder }, text.older);
   rows.append(h("p", { class: "trash-older", hidden: () => !hasOlder() || isOffline() }, older));

@@ -1,0 +1,64 @@
+package browser_test
+
+import (
+	"testing"
+
+	"github.com/chromedp/chromedp"
+	"github.com/chromedp/chromedp/kb"
+)
+
+// Deleted to-dos and lists can be put back from the trash, also several lists of one name.
+func TestTrash(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	add(t, node, "home", "Milk")
+	b := open(t, node, "/trash")
+	b.waitText(".empty", "Empty.")
+	call(t, node, "DELETE", "/v1/lists/home/entries/1", nil)
+	b.waitRows("Milk")
+	b.click("li.row button")
+	b.waitStored("home", "title", "Milk")
+	b.waitRows()
+
+	for _, title := range []string{"Rome", "Paris", "Oslo"} {
+		add(t, node, "Trip", title)
+		call(t, node, "DELETE", "/v1/lists/Trip", nil)
+	}
+	b.waitRows("Trip", "Trip", "Trip")
+	const disabledJS = `[...document.querySelectorAll(".gone button")].map((button) => button.disabled)`
+	b.expect("only the newest can be put back", disabledJS, "false,true,true")
+	b.saveAtBothWidths("lists")
+
+	b.setOffline(true)
+	b.press("Put back")
+	b.expect("the change waits", disabledJS, "true,true,true")
+	b.setOffline(false)
+	b.waitRows("Trip", "Trip")
+	b.waitStored("Trip", "title", "Oslo")
+
+	b.click(".gone button", chromedp.ClickCount(2))
+	b.expect("a second click does nothing", query("dialog"), "null")
+
+	b.press("Put back")
+	b.waitValue("dialog input", "Trip 2")
+	b.retype("dialog input", "home")
+	b.waitText("dialog .late", "Another list has this name.")
+	b.saveAtBothWidths("name")
+	b.retype("dialog input", "Trip 2")
+	b.waitToast("Put back: Trip 2")
+	b.waitStored("Trip%202", "title", "Paris")
+
+	// Only the node knows that a list once had a name.
+	call(t, node, "DELETE", "/v1/lists/Trip%202?purge=true", nil)
+	b.wait(`!document.querySelector(".side .lists").innerText.includes("Trip 2")`)
+	b.waitRows("Trip")
+	b.press("Put back")
+	b.waitValue("dialog input", "Trip 2")
+	b.keys(kb.Enter)
+	b.waitValue("dialog input", "Trip 3")
+	b.waitText("dialog .note", "has or had the name “Trip 2”")
+	b.keys(kb.Enter)
+	b.waitToast("Put back: Trip 3")
+	b.waitStored("Trip%203", "title", "Rome")
+	b.waitRows()
+}

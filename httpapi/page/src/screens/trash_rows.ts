@@ -1,0 +1,54 @@
+// The rows of the trash.
+
+import { instantText } from "../base/dates.ts";
+import { t } from "../base/messages.ts";
+import type { List } from "../base/types.ts";
+import { type Child, computed, each, h, type Row } from "../base/view.ts";
+import { pending } from "../data/changes.ts";
+import { lists } from "../data/store.ts";
+import { listDot } from "../ui/list_names.ts";
+import { askForName, putBack } from "./put_back.ts";
+
+const text = TEXTS("trash");
+
+/** goneRow returns the row of a deleted to-do or list. It has a button in place of a box. */
+export function goneRow(title: string, deleted: string, button: HTMLElement, ...facts: Child[]): HTMLElement {
+  const meta = h("div", { class: "meta" }, h("time", {}, instantText(deleted)), ...facts);
+  const content = h("div", { class: "content" }, h("span", { dir: "auto" }, title), meta);
+  return h("li", { class: "row gone" }, content, button);
+}
+
+const rowKey = (l: List): string => `${l.name} ${l.rev} ${l.deleted}`;
+
+const isComingBack = (name: string): boolean =>
+  pending().some(({ whole }) => whole?.op === "restore" && whole.list === name);
+
+function listRow(l: List, hasNewer: () => boolean): Row<List> {
+  const onclick = (event: MouseEvent): void => {
+    if (event.detail > 1) return; // a double click puts back one list
+    const restore = { list: l.name, title: l.title };
+    if (lists().has(l.name)) askForName(restore);
+    else putBack(restore);
+  };
+  const button = h("button", { disabled: () => hasNewer() || isComingBack(l.name), onclick }, t.putBack);
+  const dot = listDot(() => l.name);
+  const size = h("span", {}, dot, t.listWith(l.entries));
+  const hint = h("span", { hidden: () => !hasNewer() }, text.newerFirst);
+  return { node: goneRow(l.title ?? l.name, l.deleted ?? "", button, size, hint), update(): void {} };
+}
+
+/** deletedListRows shows deleted lists by time. Of those with one name, only the first in deleted can be put back. */
+export function deletedListRows(deleted: () => List[]): HTMLElement {
+  const newest = computed(
+    () =>
+      new Map(
+        deleted()
+          .toReversed()
+          .map((l) => [l.name, rowKey(l)]),
+      ),
+  );
+  const byTime = (): List[] => deleted().toSorted((a, b) => Date.parse(b.deleted ?? "") - Date.parse(a.deleted ?? ""));
+  const rows = h("ul", { class: "list" });
+  each(rows, byTime, rowKey, (l) => listRow(l, () => newest().get(l.name) !== rowKey(l)));
+  return rows;
+}
