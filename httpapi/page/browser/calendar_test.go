@@ -39,7 +39,7 @@ func TestMonthShowsTheChosenDay(t *testing.T) {
 	addItems(t, node, "shop", []object{{"title": "Milk", "date": other}})
 	b := open(t, node, "/docs").asPhone()
 	b.visitByFinger("/upcoming?by=month")
-	b.waitText("li.row", "To-do 00000\n8:15")
+	b.waitText("li.row", "To-do 00000\n08:15")
 	b.wait(`document.querySelectorAll("li.row").length === 6`)
 	b.wait(`document.querySelector(".month-grid").offsetHeight < 320`)
 	b.wait(`document.querySelector("li.row:nth-child(3)").getBoundingClientRect().bottom < document.querySelector(".rows").getBoundingClientRect().bottom`)

@@ -135,7 +135,7 @@ func TestAddedIsInViewOrNamed(t *testing.T) {
 		b.followLink(path)
 		for _, c := range []struct{ words, date string }{
 			{"", ""},
-			{far(" 3 March 2040 9am"), far(", Sat 3 Mar 2040, 9:00")},
+			{far(" 3 March 2040 9am"), far(", Sat 3 Mar 2040, 09:00")},
 			{" every week", ", today"},
 		} {
 			id++

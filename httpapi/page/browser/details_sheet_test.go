@@ -114,7 +114,7 @@ func TestDetailsByFinger(t *testing.T) {
 		b.touchMiddle(".when-stepper [aria-label='15 minutes later']") // 9:00
 		b.touchMiddle(".when-stepper [aria-label='15 minutes later']")
 		b.touchMiddle(dayButton(1))
-		b.waitText("dialog .main", "Set to tomorrow, 9:15")
+		b.waitText("dialog .main", "Set to tomorrow, 09:15")
 		look("when")
 		b.touchMiddle("dialog .main")
 		b.waitFacts("date remind (assignee) (notes) (repeat) (priority) (tags) (subtasks)")

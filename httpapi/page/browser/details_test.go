@@ -72,7 +72,7 @@ func TestEditDateAndRepeatAsDisplayed(t *testing.T) {
 		e := call(t, node, "GET", "/v1/lists/home/entries/1", nil)
 		return fmt.Sprintf("%s %s %s %s", e["date"], e["time"], e["repeat"], e["repeat_from"])
 	}
-	edit("date", "9:00", "14:30")
+	edit("date", "09:00", "14:30")
 	edit("repeat", "2 weeks after", "3 weeks after")
 	waitFor(t, day(-3)+" 14:30 FREQ=WEEKLY;INTERVAL=3 done", fields)
 	b.setLanguage("de-DE")

@@ -51,7 +51,7 @@ func TestFrenchDatesAreReadBack(t *testing.T) {
 	b.keys(kb.Enter)
 	waitStored(t, node, "maison", "date", far("2040-03-03"))
 	b.click(`li.row a[href="/list/maison/1"]`)
-	b.waitFact("date", far("sam. 3 mars 2040, 9:00"))
+	b.waitFact("date", far("sam. 3 mars 2040, 09:00"))
 	for _, c := range [][2]string{
 		{far("sam. 3 mars 2040, 10:00"), far("sam. 3 mars 2040, 10:00")},
 		{far("mar. 6 mars 2040, 11:00"), far("mar. 6 mars 2040, 11:00")}, // in English, "mar" is March

@@ -192,7 +192,7 @@ func TestTwoPeople(t *testing.T) {
 		eve.wait(`!document.querySelector("aside .notes").readOnly && !document.querySelector("[aria-disabled]")`)
 
 		ann.send("DELETE", "/v1/lists/Plans", "")
-		eve.waitText("main", "ann has deleted this list.")
+		eve.waitText("main", "Ann has deleted this list.")
 		eve.wait(`document.querySelector("main .add").hidden`)
 	})
 

@@ -46,7 +46,7 @@ func TestScheduleKeepsItsOtherParts(t *testing.T) {
 		{"and its zone", fields{"date": far("2040-03-03"), "time": "00:30", "tz": "Pacific/Kiritimati"}, "date", farAway, far("2040-03-05 00:30 Pacific/Kiritimati")},
 		{"a time keeps the day", fields{"date": far("2040-03-03")}, "date", "5pm", far("2040-03-03 17:00")},
 		{"also in words", fields{"date": far("2040-03-03")}, "date", "at noon", far("2040-03-03 12:00")},
-		{"an early time stays early", fields{"date": far("2040-03-03"), "time": "03:30"}, "date", far("5 Mar 2040, 3:30"), far("2040-03-05 03:30")},
+		{"an early time stays early", fields{"date": far("2040-03-03"), "time": "03:30"}, "date", far("5 Mar 2040, 03:30"), far("2040-03-05 03:30")},
 		{"the name of its button removes the time", fields{"date": day(1), "time": "20:00"}, "date", "no time", day(1)},
 		{"a repeat brings its day and time", fields{"date": far("2040-03-03")}, "repeat", "every monday 7pm", far("2040-03-05 19:00 FREQ=WEEKLY;BYDAY=MO")},
 		{"a repeat keeps the time", fields{"date": far("2040-03-03"), "time": "08:00"}, "repeat", "every other week", far("2040-03-03 08:00 FREQ=WEEKLY;INTERVAL=2")},
@@ -115,7 +115,7 @@ func TestScheduleKeepsItsOtherParts(t *testing.T) {
 		schedule := scheduled(b, node, fields{"date": far("2040-03-03"), "time": "08:00"})
 		b.setOffline(true)
 		b.replace("date", "Tomorrow")
-		b.waitFact("date", "tomorrow, 8:00")
+		b.waitFact("date", "tomorrow, 08:00")
 		b.setOffline(false)
 		waitFor(t, " "+day(1)+" 08:00", schedule)
 	})

@@ -22,7 +22,7 @@ func TestTimesOfAListInAnotherZone(t *testing.T) {
 	}
 	b.step(t, "a time is shown when it rings, and typed in the user's zone", func(t *testing.T) {
 		b.visit("/list/home/1")
-		shows(far("3 Mar 2040, 3:00"))
+		shows(far("3 Mar 2040, 03:00"))
 		b.replace("date", "18:00")
 		waitStored(t, node, "home", "tz", "Asia/Tokyo")
 		waitStored(t, node, "home", "date", far("2040-03-03"))

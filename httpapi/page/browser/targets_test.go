@@ -71,7 +71,7 @@ func TestReminderSettings(t *testing.T) {
 	b.waitText(".targets", "The last message did not arrive")
 	b.waitText(".failed", "403")
 	b.waitText(".next", "Dentist")
-	b.waitText(".next", "8:45")
+	b.waitText(".next", "08:45")
 	b.checkLook(axe, "failed")
 
 	works.Store(true)

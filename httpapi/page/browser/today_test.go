@@ -81,7 +81,7 @@ func TestQuickAdd(t *testing.T) {
 	b.goToAddField()
 	b.write("Dentist tomorrow 9am #health p1")
 	b.wait(`[...document.querySelectorAll(".typed mark")].map(m => m.textContent).join() === "tomorrow 9am,#health,p1"`)
-	b.waitText(".preview", "Tomorrow, 9:00")
+	b.waitText(".preview", "Tomorrow, 09:00")
 	b.saveScreenshot("typed")
 	b.keys(kb.Enter)
 	waitFor(t, "Dentist", func() string { return stored(t, node, "home", "title") })

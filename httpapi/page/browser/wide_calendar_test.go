@@ -120,7 +120,7 @@ func TestMonthNamesItsToDos(t *testing.T) {
 	const chosen = `document.querySelector('.month-grid [aria-pressed="true"] time').dateTime`
 
 	b.step(t, "three titles, with later dates last and lighter", func(t *testing.T) {
-		b.waitAll(cellOf(on(10))+" li", "9:00Dentist", "Birthday", "7:00Pills")
+		b.waitAll(cellOf(on(10))+" li", "09:00Dentist", "Birthday", "07:00Pills")
 		b.expect("many", lines(12), "To-do 00000|To-do 00001|To-do 00002|2 more")
 		colour := func(line string) string { return "getComputedStyle(" + query(cellOf(on(10))+line) + ").color" }
 		b.expect("lighter", colour(" li:first-child")+" === "+colour(" li:last-child"), "false")

@@ -240,12 +240,16 @@ func (g *language) translateIdiom(words []string, i int, tables ...[]idiom) (str
 	return "", 0
 }
 
-// withoutAccents returns a word in lower case without its accents.
+// withoutAccents returns a word in lower case without its accents. "thé" keeps its accent, because "the" is part of English dates.
 func withoutAccents(word string) string {
 	if !strings.ContainsFunc(word, func(c rune) bool { return c > unicode.MaxASCII }) {
 		return word
 	}
-	return strings.ReplaceAll(fold.String(word), " ", "")
+	plain := strings.ReplaceAll(fold.String(word), " ", "")
+	if plain == "the" {
+		return word
+	}
+	return plain
 }
 
 // translate replaces each word's core, its normalised form, with English. An idiom becomes one word, whose core may have spaces.

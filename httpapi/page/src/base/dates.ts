@@ -81,10 +81,10 @@ export function onDay(e: Entry, day: string): { date: string } {
   return { date: shift(date, due({ ...e, date, due: e.due && date + e.due.slice(10) }).day) };
 }
 
-/** timeText is "15:30" or "3:30 PM". */
+/** timeText is "04:42" or "4:42 AM". */
 export function timeText(time: string): string {
   const hour = parseInt(time);
-  return hour12 && time ? `${hour % 12 || 12}${time.slice(2)} ${hour < 12 ? "AM" : "PM"}` : time.replace(/^0/, "");
+  return hour12 && time ? `${hour % 12 || 12}${time.slice(2)} ${hour < 12 ? "AM" : "PM"}` : time;
 }
 
 /** readClock is the inverse of timeText, and also reads "5pm". It returns "" for other text, and if AM or PM is in doubt. */
