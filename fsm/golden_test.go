@@ -227,7 +227,7 @@ var goldenSteps = []func(n *node){
 	goldenZones, goldenImports, goldenComments, goldenPayers, goldenImportedFiles, goldenMentions, goldenReservations,
 	goldenDefaultReminders, goldenMovedReminders, goldenRedoneMoves, goldenKeys, goldenMissingTodos, goldenLinkedSweep,
 	goldenAnchors, goldenReplayedReminder, goldenIdleToken, goldenAuditedMembers, goldenFullHistory, goldenLifetimes,
-	goldenSkippedRevs,
+	goldenSkippedRevs, goldenBriefRecords,
 }
 
 // goldenHistory applies a command of every type and version that this release proposes.
