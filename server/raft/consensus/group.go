@@ -57,6 +57,7 @@ type Group struct {
 	session           sessionNumbers
 	openingSession    chan struct{} // held while the client session is being opened
 	forwarder         *forwarder
+	largeForwarder    *forwarder // takes the large commands, so that small ones never wait for a free call behind them
 	peers             *peerHealth
 	readiness         readiness
 	readIndex         *readIndex
@@ -102,6 +103,7 @@ func Open(cfg Config) (*Group, error) {
 	g.leaderChange.ctx, g.leaderChange.cancel = context.WithCancel(g.ctx)
 
 	g.forwarder = &forwarder{g: g}
+	g.largeForwarder = &forwarder{g: g}
 	g.readIndex = newReadIndex(g)
 	g.commitPoll = &commitPoll{g: g, changed: make(chan struct{}, 1)}
 	g.peers = newPeerHealth(g)

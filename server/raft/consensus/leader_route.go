@@ -26,9 +26,12 @@ func (r route) send(ctx context.Context, w *write) (fsm.Result, error) {
 	answered := make(chan answer, 1)
 	req.Done = func(res fsm.Result, err error) { answered <- answer{res, err} }
 
-	if r.local != nil {
+	switch {
+	case r.local != nil:
 		r.local.Accept(req)
-	} else {
+	case req.IsLarge():
+		w.g.largeForwarder.submit(req)
+	default:
 		w.g.forwarder.submit(req)
 	}
 	return w.awaitAnswer(ctx, req, answered)

@@ -29,7 +29,7 @@ const (
 	maxSlowForwardBytes = 16 << 10
 	// maxForwardBytes bounds a forwarded batch, and maxForwardOps its answer: each operation is answered with an entry
 	// of up to 4 KB, and a frame between peers holds 16 MiB.
-	maxForwardBytes = 1 << 20
+	maxForwardBytes = 512 << 10
 	maxForwardOps   = 2000
 
 	// commitTimeout is how soon after the last write a leader sends its commit index. The timer also runs while idle, so

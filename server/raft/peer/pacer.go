@@ -151,6 +151,10 @@ func (p *pacer) reserve(want int, now time.Time) (next piece, pause time.Duratio
 		p.resume(now, period)
 	}
 	windowShare := max(p.window/windowPieces, minPiece)
+	isFastLink := p.baseRTT < minPause && p.window >= lanWindow
+	if isFastLink { // it needs few probes, and each costs as much CPU as 32 KiB
+		windowShare = p.window / 2
+	}
 	size := min(want, windowShare, maxPiece)
 	windowFull := p.inFlight+size > p.window
 	mustDrain := !period.Equal(p.period)               // each period measures the round trip with an empty queue

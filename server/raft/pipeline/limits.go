@@ -15,12 +15,13 @@ const (
 	// maxEntryBytes bounds the commands in one log entry. Raft counts entries, not bytes, and sends many of them together. A
 	// larger command gets its own entry.
 	maxEntryBytes = 128 << 10
-	// An entry whose commands all exceed largeCommand may have maxLargeEntryBytes, as a single value may. Otherwise each
-	// value of 64 KiB would pay for a commit of its own. That holds only while entries commit at fastCommit bytes a second,
-	// because on a slow link small writes would time out behind such entries.
-	largeCommand       = 32 << 10
+	// An entry with commands on lists may have maxLargeEntryBytes, as a single value may. Otherwise a few large values would
+	// pay for a commit of their own. That holds only while entries commit at fastCommit bytes a second, because on a slow
+	// link small writes would time out behind such entries.
 	maxLargeEntryBytes = 512 << 10
 	fastCommit         = 2 << 20
+	// largeCommand is the size above which a command lets smaller ones pass. An edit of a to-do with the longest notes is smaller.
+	largeCommand = 32 << 10
 	// maxProposals is the number of log entries that wait for their commit at a time. With more of them batches are smaller
 	// and throughput is lower, because a commit costs the same whatever it carries.
 	maxProposals = 2

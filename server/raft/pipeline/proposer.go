@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -20,22 +19,22 @@ type Applier interface {
 }
 
 // Proposer puts all waiting commands into one log entry and proposes it, a few entries at a time. Batching pays off because a
-// commit has a fixed cost.
+// commit has a fixed cost. Small and large commands get entries in turns, so a small one waits for at most maxProposals large
+// entries.
 type Proposer struct {
 	raft  Applier
 	term  uint64                // the state machine refuses these commands if they are logged in another term
 	stamp func() (int64, error) // the leader's time in Unix ms, or why it may not stamp commands
 
-	commitsFast atomic.Bool // the last entry was committed at fastCommit bytes a second or more
-
-	mu      sync.Mutex
-	queue   []*Request
-	bytes   int // of queue
-	closed  bool
-	wake    chan struct{} // holds a token when there may be work
-	slots   chan struct{} // a token for each proposal that waits for its commit
-	done    sync.WaitGroup
-	metrics Metrics
+	mu           sync.Mutex
+	small, large queue
+	tookSmall    bool // the last batch came from small
+	bytes        int  // of both queues
+	closed       bool
+	wake         chan struct{} // holds a token when there may be work
+	slots        chan struct{} // a token for each proposal that waits for its commit
+	done         sync.WaitGroup
+	metrics      Metrics
 }
 
 // NewProposer starts a proposer for one term of this node's leadership.
@@ -51,7 +50,11 @@ func (p *Proposer) Submit(req *Request) {
 	p.mu.Lock()
 	closed := p.closed
 	if !closed {
-		p.queue = append(p.queue, req)
+		waiting := &p.small
+		if req.IsLarge() {
+			waiting = &p.large
+		}
+		waiting.requests = append(waiting.requests, req)
 		p.bytes += req.Cmd.Size()
 	}
 	p.mu.Unlock()
@@ -73,7 +76,7 @@ func (p *Proposer) signal() {
 func (p *Proposer) Full() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return len(p.queue) >= MaxWaiting || p.bytes >= MaxWaitingBytes
+	return len(p.small.requests)+len(p.large.requests) >= MaxWaiting || p.bytes >= MaxWaitingBytes
 }
 
 // Close fails the waiting commands and returns once every proposal is answered.
@@ -110,7 +113,7 @@ func (p *Proposer) run() {
 	for range p.wake {
 		for {
 			p.slots <- struct{}{}
-			batch, closed := p.takeBatch() // after the wait for a slot, so that the batch is as large as possible
+			batch, from, closed := p.takeBatch() // after the wait for a slot, so that the batch is as large as possible
 			if len(batch) == 0 {
 				<-p.slots
 				if closed {
@@ -125,51 +128,33 @@ func (p *Proposer) run() {
 				<-p.slots
 				continue
 			}
-			p.propose(batch) // releases the slot
+			p.propose(batch, from) // releases the slot
 		}
 	}
 }
 
-// takeBatch removes as many commands from the queue as fit in one log entry.
-func (p *Proposer) takeBatch() (batch []*Request, closed bool) {
+// takeBatch removes the commands of the next log entry from the queue whose turn it is.
+func (p *Proposer) takeBatch() (batch []*Request, from *queue, closed bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 
-	size, count := 0, 0
-	limit := maxEntryBytes
-	if p.commitsFast.Load() {
-		limit = maxLargeEntryBytes
+	from = &p.small
+	largeMayGo := p.tookSmall || len(p.small.requests) == 0
+	if largeMayGo && len(p.large.requests) > 0 {
+		from = &p.large
 	}
-	for count < len(p.queue) {
-		cmd := &p.queue[count].Cmd
-		size += cmd.Size()
-		if cmd.Type != fsm.TypeTodo || cmd.Size() <= largeCommand {
-			limit = maxEntryBytes
-		}
-		needsOwnEntry := cmd.Type == fsm.TypeRestore
-		if count > 0 && (size > limit || needsOwnEntry) {
-			break
-		}
-		count++
-		if needsOwnEntry {
-			break
-		}
-	}
+	p.tookSmall = from == &p.small
 
-	for _, c := range p.queue[:count] {
-		p.bytes -= c.Cmd.Size()
+	batch = from.takeBatch()
+	for _, req := range batch {
+		p.bytes -= req.Cmd.Size()
 	}
-	batch = p.queue[:count:count]
-	p.queue = p.queue[count:]
-	if len(p.queue) == 0 {
-		p.queue = nil // frees the array that batch is part of
-	}
-	return batch, p.closed
+	return batch, from, p.closed
 }
 
 // propose proposes a batch as one log entry. Another goroutine waits for the outcome, and answers the requests.
 // The caller has taken a slot, which is released once the batch is answered.
-func (p *Proposer) propose(batch []*Request) {
+func (p *Proposer) propose(batch []*Request, from *queue) {
 	now := time.Now()
 	stamp, stampErr := p.stamp()
 	live := claimLive(batch, now, stampErr)
@@ -193,7 +178,9 @@ func (p *Proposer) propose(batch []*Request) {
 		answer(live, future)
 		seconds := time.Since(began).Seconds()
 		p.metrics.Commits.Observe(seconds)
-		p.commitsFast.Store(size >= seconds*fastCommit)
+		p.mu.Lock()
+		from.commitsFast = size >= seconds*fastCommit
+		p.mu.Unlock()
 		<-p.slots
 	})
 }

@@ -145,14 +145,16 @@ func TestProposerBatches(t *testing.T) {
 	})
 }
 
-// Ordinary commands are batched into entries of at most maxEntryBytes. A larger command does not join them.
+// Commands that are not on lists are batched into entries of at most maxEntryBytes, however fast commits are.
+// A larger command does not join them.
 func TestProposerByteCap(t *testing.T) {
 	withProposer(t, func(p *testProposer) {
 		p.fillProposalSlots()
+		notOnAList := func(req *Request) { req.Cmd.Type = fsm.TypeSession }
 		for i := range 12 { // four fit in an entry
-			p.submit(fmt.Sprint(i), maxEntryBytes*2/9, nil)
+			p.submit(fmt.Sprint(i), maxEntryBytes*2/9, notOnAList)
 		}
-		p.submit("large", 3*maxEntryBytes, nil) // gets its own entry
+		p.submit("large", 3*maxEntryBytes, nil) // gets its own entry, and has the next turn
 		p.commitEntries(20)                     // more than there are
 
 		var commands []int
@@ -162,15 +164,15 @@ func TestProposerByteCap(t *testing.T) {
 				t.Errorf("entry %d has %d bytes", i, p.log.sizes[i])
 			}
 		}
-		if got := fmt.Sprint(commands[maxProposals:]); got != "[4 4 4 1]" {
-			t.Errorf("commands per entry: got %s, want [4 4 4 1]", got)
+		if got := fmt.Sprint(commands[maxProposals:]); got != "[1 4 4 4]" {
+			t.Errorf("commands per entry: got %s, want [1 4 4 4]", got)
 		}
 	})
 }
 
-// Large commands share an entry only while commits are fast, and only with each other.
-func TestLargeCommandsShareFastEntries(t *testing.T) {
-	const value = 64 << 10
+// Commands share a long entry only while commits are fast.
+func TestCommandsShareLongEntriesOnFastLinks(t *testing.T) {
+	const value, text = 64 << 10, 16 << 10
 	cases := []struct {
 		name       string
 		commitTime time.Duration
@@ -179,12 +181,13 @@ func TestLargeCommandsShareFastEntries(t *testing.T) {
 	}{
 		{"fast", time.Millisecond, slices.Repeat([]int{value + 100}, 10), 7},
 		{"at 1 Mbit/s", 500 * time.Millisecond, slices.Repeat([]int{value + 100}, 10), 1},
-		{"behind a small command", time.Millisecond, []int{10, value + 100, value + 100}, 2},
+		{"texts", time.Millisecond, slices.Repeat([]int{text + 100}, 40), 31},
+		{"texts at 1 Mbit/s", 500 * time.Millisecond, slices.Repeat([]int{text + 100}, 40), 7},
 	}
 	for _, c := range cases {
 		withProposer(t, func(p *testProposer) {
 			for i := range maxProposals {
-				p.submit(fmt.Sprint("first", i), value, nil)
+				p.submit(fmt.Sprint("first", i), c.sizes[0], nil)
 				synctest.Wait()
 			}
 			for i, size := range c.sizes {
@@ -199,6 +202,32 @@ func TestLargeCommandsShareFastEntries(t *testing.T) {
 			p.commitEntries(20) // more than there are
 		})
 	}
+}
+
+// Small and large commands take turns, so that neither kind waits for a crowd of the other.
+func TestSmallAndLargeCommandsTakeTurns(t *testing.T) {
+	withProposer(t, func(p *testProposer) {
+		for i := range 10 {
+			p.submit(fmt.Sprint("large", i), maxLargeEntryBytes, nil)
+			synctest.Wait()
+		}
+		for i := range 4 {
+			p.submitSmall(fmt.Sprint("small", i))
+			p.commitEntries(1)
+		}
+
+		var got []string
+		for _, entry := range p.log.entries {
+			for _, cmd := range entry {
+				got = append(got, cmd.Key)
+			}
+		}
+		want := []string{"large0", "large1", "small0", "large2", "small1", "small2", "large3"}
+		if !slices.Equal(got, want) {
+			t.Errorf("the log has the commands %q, want %q", got, want)
+		}
+		p.commitEntries(20) // more than there are
+	})
 }
 
 // Raft's errors map to outcomes. Only a few guarantee that the command was not logged.

@@ -29,6 +29,10 @@ type Request struct {
 // request first. A caller that gives up claims it too, and on success knows that the command was never sent.
 func (r *Request) Claim() bool { return r.settled.CompareAndSwap(false, true) }
 
+// IsLarge reports whether the command waits apart from the small ones, so that they need not wait for it on a slow link.
+// Writes that are under way together have no promised order.
+func (r *Request) IsLarge() bool { return r.Cmd.Size() > largeCommand }
+
 // Fail answers the request with an error.
 func (r *Request) Fail(err error) { r.Done(fsm.Result{}, err) }
 
