@@ -80,18 +80,19 @@ func TestBusyWriteTakesTwoSyncs(t *testing.T) {
 	})
 }
 
-// A leader may send an entry ahead, before its own sync has ended. A voter gets an entry ahead only while the leader's
-// disk is slow, and slower than the link. A non-voter never does.
+// A leader may send an entry ahead, before its own sync has ended. A voter gets an entry ahead unless its link is
+// slow, and slower than the leader's disk. A non-voter never does.
 func TestWhoGetsEntriesAhead(t *testing.T) {
 	for name, c := range map[string]struct {
 		voters              int
 		syncTime, roundTrip time.Duration
 		wantAhead           string
 	}{
-		"slow disk":  {voters: 3, syncTime: cardSync, wantAhead: "n2 n3"},
-		"fast disk":  {voters: 3, syncTime: time.Millisecond},
-		"slow link":  {voters: 3, syncTime: cardSync, roundTrip: 2 * cardSync},
-		"sole voter": {voters: 1, syncTime: cardSync},
+		"slow disk":               {voters: 3, syncTime: cardSync, wantAhead: "n2 n3"},
+		"fast disk":               {voters: 3, syncTime: time.Millisecond, wantAhead: "n2 n3"},
+		"fast disk and slow link": {voters: 3, syncTime: time.Millisecond, roundTrip: 20 * time.Millisecond},
+		"slow link":               {voters: 3, syncTime: cardSync, roundTrip: 2 * cardSync},
+		"sole voter":              {voters: 1, syncTime: cardSync},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withCluster(t, c.voters, func(t *testing.T, s *sim) {

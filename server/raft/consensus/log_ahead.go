@@ -7,34 +7,34 @@ import (
 )
 
 const (
-	// slowSync is the sync time from which a leader sends entries ahead.
+	// slowSync is the sync time from which a disk counts as slow. A voter with a shorter round trip is near on any disk.
 	slowSync = 5 * time.Millisecond
 	// maxSingleBytes is the size up to which an entry delays the next proposal. Larger entries keep the link busy.
 	maxSingleBytes = 16 << 10
 )
 
-// nearVoters returns the live voters whose round trip is shorter than a sync of this node's slow disk, and none on a
-// fast disk. Non-voters never count, because a sole voter takes a longer log as proof of its own rollback.
+// nearVoters returns the live voters whose round trip is below slowSync, or shorter than a sync of this node's disk.
+// Non-voters never count, because a sole voter takes a longer log as proof of its own rollback.
 func (g *Group) nearVoters() (near []raft.ServerID) {
-	syncTime := g.disk.SyncTime()
-	if syncTime < slowSync {
-		return nil
-	}
+	nearTime := max(g.disk.SyncTime(), slowSync)
 	for _, voter := range g.liveVoters() {
-		if voter.usualTrip < syncTime {
+		if voter.usualTrip < nearTime {
 			near = append(near, raft.ServerID(voter.id))
 		}
 	}
 	return near
 }
 
-// syncsDominate reports whether a commit waits longer for this node's disk than for the network.
+// syncsDominate reports whether this node's disk is slow, and a commit waits longer for it than for the network.
 func (g *Group) syncsDominate() bool {
+	if g.disk.SyncTime() < slowSync {
+		return false
+	}
 	near := len(g.nearVoters())
 	return near > 0 && near >= len(g.VoterIDs())/2 // a majority, with this node
 }
 
-// aheadLog is Raft's log. A leader with a slow disk sends a new command to the near voters before it stores it.
+// aheadLog is Raft's log. A leader sends a new command to the near voters before it stores it.
 type aheadLog struct {
 	raft.LogStore
 	g *Group
