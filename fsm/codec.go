@@ -16,6 +16,7 @@ type reader struct {
 	unread    []byte
 	malformed bool
 	unknown   bool         // a newer program wrote it
+	lasting   bool         // the input never changes, so long texts may be parts of it
 	buf       *entryBuffer // decodes an entry without copies; nil: values are new
 }
 
@@ -120,7 +121,7 @@ func (r *reader) fields(visit func(number byte, value *reader)) {
 		} else if value == nil {
 			value = new(reader)
 		}
-		*value = reader{unread: r.bytes(), buf: r.buf}
+		*value = reader{unread: r.bytes(), buf: r.buf, lasting: r.lasting}
 		r.require(number > last && len(value.unread) > 0)
 		visit(number, value)
 		r.require(!value.malformed && len(value.unread) == 0) // the whole value was read
@@ -200,9 +201,14 @@ func (buf *entryBuffer) decode(row []byte) *todo.Entry {
 	return &buf.entry
 }
 
-// text converts input bytes to a string. It copies them unless the reader has an entryBuffer.
+// longText is the length from which a text shares a lasting input. Shorter ones, such as names, may be kept in caches, where
+// they would keep the whole input alive.
+const longText = 1 << 10
+
+// text converts input bytes to a string. It copies them unless the reader has an entryBuffer, or the text is long and lasting.
 func (r *reader) text(b []byte) string {
-	if r.buf != nil {
+	sharesInput := r.lasting && len(b) >= longText
+	if r.buf != nil || sharesInput {
 		return boltstore.SharedString(b)
 	}
 	return string(b)

@@ -76,6 +76,15 @@ func (r Rows) rawBelowLive(key string) []byte {
 	return r.file().get(key)
 }
 
+// InMemory reports whether a row is still waiting in memory. Its bytes then stay valid, unlike those in the file's map.
+func (r Rows) InMemory(key string) bool {
+	_, ok := r.live.Get(key)
+	if !ok && r.frozen != nil {
+		_, ok = r.frozen.Get(key)
+	}
+	return ok
+}
+
 // Get returns the payload of a row, nil if there is none.
 func (r Rows) Get(key string) []byte {
 	return mustUnseal(key, r.Raw(key))

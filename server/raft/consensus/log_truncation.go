@@ -29,9 +29,6 @@ func (g *Group) truncateLog() {
 		}
 		lastTried = last
 		trailing := g.trailingEntries(first, last)
-		if trailing == 0 { // the log cannot be read
-			continue // reported by the log itself
-		}
 		if keepFrom != 0 { // keep no expired entry, but at least the last one
 			trailing = min(trailing, max(last, keepFrom)-keepFrom+1)
 		}
@@ -74,15 +71,11 @@ func (g *Group) firstUnexpiredIndex() uint64 {
 	return keepFrom
 }
 
-// trailingEntries returns how many entries stay in the log after a snapshot, 0 if the log cannot be read.
+// trailingEntries returns how many entries stay in the log after a snapshot.
 func (g *Group) trailingEntries(first, last uint64) (n uint64) {
 	size := 0
 	for i := last; i >= first && n < g.cfg.TrailingLogs && (size < trailingBytes || n < minTrailingLogs); i-- {
-		var entry raft.Log
-		if err := g.logs.GetLog(i, &entry); err != nil {
-			return 0
-		}
-		size += len(entry.Data)
+		size += g.logs.EntrySize(i)
 		n++
 	}
 	return n

@@ -253,6 +253,9 @@ func (l *Log) GetLog(index uint64, log *raft.Log) error {
 	return l.report("read the log", l.entries.GetLog(index, log))
 }
 
+// EntrySize returns the bytes of an entry on the disk, or 0 if the log does not hold it. The log must have an owner.
+func (l *Log) EntrySize(index uint64) int { return l.entries.EntrySize(index) }
+
 // FirstIndex returns the index of the first entry, 0 if there is none.
 func (l *Log) FirstIndex() (uint64, error) {
 	if l.entries == nil {

@@ -248,6 +248,19 @@ func (l *Log) GetLog(index uint64, entry *raft.Log) error {
 	return l.segments[i].read(int(index-l.segments[i].first), entry)
 }
 
+// EntrySize returns the bytes of an entry's record without reading it, or 0 if the log does not hold the entry.
+func (l *Log) EntrySize(index uint64) int {
+	l.mu.RLock()
+	defer l.mu.RUnlock()
+	for _, s := range l.segments {
+		if s.first <= index && index < s.nextIndex() {
+			i := int(index - s.first)
+			return int(s.start(i+1) - s.start(i))
+		}
+	}
+	return 0
+}
+
 // FirstIndex returns the index of the first entry, 0 if there is none.
 func (l *Log) FirstIndex() (uint64, error) {
 	l.mu.RLock()
