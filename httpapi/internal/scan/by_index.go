@@ -2,6 +2,7 @@ package scan
 
 import (
 	"math"
+	"slices"
 	"strings"
 
 	"todod/fsm"
@@ -9,12 +10,21 @@ import (
 	"todod/httpapi/text/filter"
 )
 
-// ByKey uses the key index to visit the entries of a list that match the filter's "key:" term. It goes in ID order from
-// the query's cursor until visit returns false. It reports whether the index was used; if not, nothing was visited.
-func ByKey(view *fsm.View, list string, query *fsm.Query, matcher *filter.Matcher, visit func(*todo.Entry) bool) bool {
+// ByIndex uses an index to visit the entries of a list that match the filter's "parent:" or "key:" term. It goes in ID order
+// from the query's cursor until visit returns false. It reports whether an index was used; if not, nothing was visited.
+func ByIndex(view *fsm.View, list string, query *fsm.Query, matcher *filter.Matcher, visit func(*todo.Entry) bool) bool {
 	// A query with date bounds is paged in date order, which this scan cannot give.
 	if matcher == nil || limitsDates(query) {
 		return false
+	}
+	if parents := matcher.Parents(); parents != nil {
+		var ids []uint64
+		for _, parent := range parents {
+			ids = append(ids, view.Subtasks(list, parent)...)
+		}
+		slices.Sort(ids)
+		visitIDs(view, list, query, slices.Compact(ids), visit)
+		return true
 	}
 	key, isPrefix := matcher.Key()
 	if key == "" {
@@ -32,6 +42,12 @@ func ByKey(view *fsm.View, list string, query *fsm.Query, matcher *filter.Matche
 	listInfo, _ := view.List(list)
 	breakEven := math.Sqrt(float64(query.Limit) * float64(listInfo.Entries))
 	ids, usedIndex := view.IDsOfKeys(list, key, int(breakEven))
+	visitIDs(view, list, query, ids, visit)
+	return usedIndex
+}
+
+// visitIDs visits the entries with the given sorted IDs, from the query's cursor until visit returns false.
+func visitIDs(view *fsm.View, list string, query *fsm.Query, ids []uint64, visit func(*todo.Entry) bool) {
 	for _, id := range ids {
 		if id <= query.After.ID {
 			continue
@@ -40,7 +56,6 @@ func ByKey(view *fsm.View, list string, query *fsm.Query, matcher *filter.Matche
 			break
 		}
 	}
-	return usedIndex
 }
 
 // ScanKeys scans the entries of one list whose keys begin with prefix, in the order of the keys.

@@ -60,3 +60,27 @@ func TestMistakesWithKeysAreExplained(t *testing.T) {
 		}
 	}
 }
+
+// An index may be used only if no entry below another parent, or without one, can match.
+func TestParentsThatAFilterRequires(t *testing.T) {
+	for text, want := range map[string][]uint64{
+		"parent:7":                   {7},
+		"open parent:7 milk":         {7},
+		"parent:7 | parent:9":        {7, 9},
+		"(parent:7 | parent:9) open": {7, 9},
+		"parent:0":                   nil,
+		"parent:7 | parent:0":        nil,
+		"parent:7 | milk":            nil,
+		"parent!=7":                  nil,
+		"!(parent:7 | parent:9)":     nil,
+		"has:parent":                 nil,
+	} {
+		expr, err := Parse(text)
+		if err != nil {
+			t.Fatalf("Parse(%q) gave %v, want no error", text, err)
+		}
+		if got := expr.Bind(Context{}).Parents(); !slices.Equal(got, want) {
+			t.Errorf("%s requires the parents %v, want %v", text, got, want)
+		}
+	}
+}

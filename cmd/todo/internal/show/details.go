@@ -12,6 +12,7 @@ import (
 	"todod/cmd/internal/cli"
 	"todod/fsm/todo"
 	"todod/httpapi/api"
+	"todod/httpapi/text/filter"
 )
 
 // Whole is a to-do with its subtasks, comments and recent changes.
@@ -36,29 +37,48 @@ func Read(ctx context.Context, c *api.Client, e api.Entry, changes int, opt api.
 	return whole, err
 }
 
-// Subtasks reads the subtasks of the given to-dos at every depth.
+// Subtasks reads the subtasks of the given to-dos at every depth, level by level. The subtasks of a parent are in their order.
 func Subtasks(ctx context.Context, c *api.Client, list string, parentIDs []uint64, opt api.ReadOptions) ([]api.Entry, error) {
+	seen := map[uint64]bool{}
+	for _, id := range parentIDs {
+		seen[id] = true
+	}
+
 	var all []api.Entry
-	for e, err := range c.AllEntries(ctx, list, api.EntriesQuery{Filter: "has:parent", Sort: []string{"order"}, Limit: todo.MaxPage}, opt) {
+	for level := parentIDs; len(level) > 0; {
+		subtasks, err := directSubtasks(ctx, c, list, level, opt)
 		if err != nil {
 			return nil, err
 		}
-		all = append(all, e)
-	}
-	inTree := map[uint64]bool{}
-	for _, id := range parentIDs {
-		inTree[id] = true
-	}
-	for grew := true; grew; { // repeat, because a subtask may come before its parent
-		grew = false
-		for _, e := range all {
-			if inTree[e.Parent] && !inTree[e.ID] {
-				inTree[e.ID] = true
-				grew = true
+		level = nil
+		for _, e := range subtasks {
+			if !seen[e.ID] {
+				seen[e.ID] = true
+				all = append(all, e)
+				level = append(level, e.ID)
 			}
 		}
 	}
-	return slices.DeleteFunc(all, func(e api.Entry) bool { return !inTree[e.Parent] || slices.Contains(parentIDs, e.ID) }), nil
+	return all, nil
+}
+
+// directSubtasks reads the to-dos whose parent is one of the given ones.
+func directSubtasks(ctx context.Context, c *api.Client, list string, parentIDs []uint64, opt api.ReadOptions) ([]api.Entry, error) {
+	var all []api.Entry
+	for ids := range slices.Chunk(parentIDs, filter.MaxTerms) {
+		terms := make([]string, len(ids))
+		for i, id := range ids {
+			terms[i] = fmt.Sprint("parent:", id)
+		}
+		query := api.EntriesQuery{Filter: strings.Join(terms, "|"), Sort: []string{"order"}, Limit: todo.MaxPage}
+		for e, err := range c.AllEntries(ctx, list, query, opt) {
+			if err != nil {
+				return nil, err
+			}
+			all = append(all, e)
+		}
+	}
+	return all, nil
 }
 
 // Write writes the to-do's fields, notes, subtasks and recent changes.
