@@ -7,7 +7,6 @@ import (
 	"log"
 	"maps"
 	"slices"
-	"strconv"
 
 	"todod/httpapi/api"
 )
@@ -31,7 +30,7 @@ func (c *keyCopy) read(ctx context.Context) error {
 		}
 		if cursor == "" {
 			c.list = page.List // in the spelling of the events
-			c.since = strconv.FormatUint(meta.Index, 10)
+			c.since = meta.Position()
 		}
 		for _, entry := range page.Entries {
 			c.keys[entry.UID] = entry

@@ -6,14 +6,27 @@ import (
 	"fmt"
 	"iter"
 	"net/url"
+	"strconv"
+	"strings"
 )
 
-// Watch follows the changes of a list, or of all lists for "". since is the ID of a change or a rev such as
-// Meta.Index; "" starts with the next change. If a node fails, Watch continues at the next one, and every change
+// Position returns the place of a read among the changes, from which a watch goes on. Unlike Index it has the epoch, so a
+// watch notices a restore since the read. It is only Index if the answer had no ETag.
+func (m Meta) Position() string {
+	index := strconv.FormatUint(m.Index, 10)
+	epoch, _, hasEpoch := strings.Cut(strings.TrimLeft(m.ETag, `W/"`), ".")
+	if !hasEpoch {
+		return index
+	}
+	return epoch + "." + index
+}
+
+// Watch follows the changes of a list, or of all lists for "". since is the ID of a change, a rev, or the Meta.Position
+// of a read; "" starts with the next change. If a node fails, Watch continues at the next one, and every change
 // arrives exactly once. Watch also leaves a node that has been unready for about 15 s, if another is ready.
 //
 // It ends with ctx or with an error. CodeGone means that the changes are no longer kept, or that a restore or a rollback
-// (ReasonSkippedRev) has replaced them: read the lists again, then watch from the Index of that read. CodeUnreachable and similar
+// (ReasonSkippedRev) has replaced them: read the lists again, then watch from the Position of that read. CodeUnreachable and similar
 // codes mean that no node answered within the client's patience.
 func (c *Client) Watch(ctx context.Context, list, since string) iter.Seq2[Change, error] {
 	if list == "" {

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -107,19 +108,28 @@ func (c *Connection) Client() (*api.Client, error) {
 	}
 
 	client, err := api.NewClient(c.Servers, api.Options{
-		Authorities: authorities,
+		Authorities: onlyNodes(authorities),
 		Socket:      c.admin.choose(),
 		UserAgent:   "todo/" + Version(),
 		Patience:    c.Timeout,
 		NeedLeader:  c.NeedLeader,
 		Moved:       c.Moved,
 		NoneReady:   c.NoneReady,
-		Tokens:      secrets,
+		Tokens:      onlyNodes(secrets),
 	})
 	if err != nil {
 		return nil, UsageError("--server: %w", err)
 	}
 	return client, nil
+}
+
+// onlyNodes deletes the keys that are no addresses, such as a damaged line of the credentials file, and returns the map.
+func onlyNodes(byNode map[string]string) map[string]string {
+	maps.DeleteFunc(byNode, func(node, _ string) bool {
+		_, err := api.NewClient([]string{node}, api.Options{})
+		return err != nil || strings.HasPrefix(node, AuthorityOf)
+	})
+	return byNode
 }
 
 // tokenByNode returns api.Options.Tokens for Token. It is empty if an address is invalid.
