@@ -16,16 +16,24 @@ import (
 	"todod/httpapi/api"
 )
 
+// listing is the JSON of 'todo get --prefix'.
+type listing struct {
+	List     string      `json:"list"`
+	Rev      uint64      `json:"rev"`      // of the list's last change
+	Position string      `json:"position"` // of the first page, so that a watch also has the changes between the pages
+	Values   []api.Value `json:"values"`
+}
+
 // getPrefix prints all values whose keys begin with prefix. Text and ndjson are printed page by page, so they need
 // little memory. The other formats need all pages at once.
 func getPrefix(
 	ctx context.Context, a *app.App, c *api.Client, cmd *cobra.Command, list, prefix string, opt api.ReadOptions,
 ) error {
 	printsEachPage := a.Output == "text" || a.Output == "ndjson"
-	unprinted := api.Values{Values: []api.Value{}}
+	unprinted := listing{Values: []api.Value{}}
 	count := 0
 	for cursor, more := "", true; more; {
-		page, _, err := c.Values(ctx, list, prefix, todo.MaxPage, cursor, opt)
+		page, meta, err := c.Values(ctx, list, prefix, todo.MaxPage, cursor, opt)
 		if err == nil && count+len(page.Values) == 0 { // a missing list has an empty page too
 			_, _, err = c.List(ctx, list, opt)
 		}
@@ -34,6 +42,7 @@ func getPrefix(
 		}
 		if cursor == "" {
 			unprinted.List, unprinted.Rev = page.List, page.Rev
+			unprinted.Position = meta.Position()
 		}
 		for _, v := range page.Values {
 			unprinted.Values = append(unprinted.Values, rowOf(v, a.Output))
@@ -65,7 +74,7 @@ func rowOf(v api.Value, output string) api.Value {
 	return encodable(v)
 }
 
-func printValues(a *app.App, cmd *cobra.Command, page api.Values) error {
+func printValues(a *app.App, cmd *cobra.Command, page listing) error {
 	isDescribed := func(v api.Value) bool { return v.Bytes != nil }
 	if a.Output == "csv" && slices.ContainsFunc(page.Values, isDescribed) {
 		terminal.PrintHint(cmd, onlyDescribedInCSV)

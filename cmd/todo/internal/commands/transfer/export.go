@@ -1,0 +1,170 @@
+// Package transfer has 'todo import' and 'todo export'.
+package transfer
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"todod/cmd/internal/cli"
+	"todod/cmd/todo/internal/app"
+	"todod/cmd/todo/internal/commands/comments"
+	"todod/cmd/todo/internal/terminal"
+	"todod/httpapi/api"
+	"todod/httpapi/format"
+)
+
+// zipFormat names the export that has the JSON and the attached files.
+const zipFormat = "zip"
+
+func exportFormats() []string { return append(format.Names(), zipFormat) }
+
+// exportFormat returns the requested format or else infers it from the file name.
+func exportFormat(name, file string) (string, error) {
+	if err := checkFormat(name, exportFormats()); err != nil || name != "" {
+		return name, err
+	}
+	for _, name := range exportFormats() {
+		if suffix := format.Find(name).Suffix; suffix != "" && strings.EqualFold(filepath.Ext(file), suffix) {
+			return name, nil
+		}
+	}
+	return format.JSON, nil
+}
+
+func checkFormat(name string, names []string) error {
+	if name != "" && !slices.Contains(names, name) {
+		return cli.UsageError("--format must be one of %s", strings.Join(names, ", "))
+	}
+	return nil
+}
+
+func formatFlag(cmd *cobra.Command, name *string, names []string, otherwise string) {
+	cmd.Flags().StringVar(name, "format", "", "`FORMAT`: "+strings.Join(names, ", ")+"; by default "+otherwise)
+	_ = cmd.RegisterFlagCompletionFunc("format", cobra.FixedCompletions(names, cobra.ShellCompDirectiveNoFileComp))
+}
+
+// listAndFile returns the completion of a list and then a file.
+func listAndFile(a *app.App) cobra.CompletionFunc {
+	return func(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
+		if len(args) == 0 && !cli.Given(cmd.Flag("list")) && !cli.Given(cmd.Flag("all")) {
+			return a.CompleteLists(cmd, prefix), cobra.ShellCompDirectiveNoFileComp
+		}
+		return nil, cobra.ShellCompDirectiveDefault
+	}
+}
+
+// ExportCommand returns 'todo export', which writes one list or all own lists to a file or to standard output.
+func ExportCommand(a *app.App) *cobra.Command {
+	var name, filesDir string
+	var all bool
+	var opt api.ReadOptions
+	cmd := &cobra.Command{
+		Use: "export [LIST [FILE]]", Short: "write a list to a file or to standard output",
+		Long: `Writes a list as it is at one moment. An existing file is replaced only once the export is complete. Devices and pipes are written to.
+Without an argument, it writes the list of --list, or at a terminal the default list.
+
+--all in place of LIST writes all lists that you own as one ZIP or JSON file, which 'todo import --all' reads.
+
+A ZIP has everything but values with a lifetime, and 'todo import' brings it back.
+JSON lacks the attached files. --attachments saves those as DIR/LIST/ID/NUMBER-NAME.
+Standard error says what the file leaves out.`,
+		Example: "  todo export bob bob.json\n" +
+			"  todo export bob bob.ics\n" +
+			"  todo export bob --format taskwarrior | task import\n" +
+			"  todo export --all lists.zip",
+		Args: listUnlessAll(&all, 0), ValidArgsFunction: listAndFile(a),
+	}
+	formatFlag(cmd, &name, exportFormats(), "from the name of the file, else json")
+	cmd.Flags().BoolVar(&all, "all", false, "export all lists that you own")
+	cmd.Flags().StringVar(&filesDir, "attachments", "", "also download the attached files into the folder `DIR`")
+	_ = cmd.MarkFlagDirname("attachments")
+	a.ReadCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+		list, file := "", ""
+		onlyFile := all && len(args) == 1
+		if len(args) == 2 || onlyFile {
+			file = args[len(args)-1]
+		}
+		if isFileName(file) { // the node may take long to prepare the file
+			cli.ShowProgress(cmd.ErrOrStderr(), "preparing the export")
+			defer cli.EndProgress(cmd.ErrOrStderr())
+		}
+		var download *api.Download
+		name, err := exportFormat(name, file)
+		switch {
+		case err != nil:
+		case !all:
+			list = a.FullListName(ctx, c, args[0])
+			download, err = c.Export(ctx, list, name, app.ZoneName(a.Now()), opt)
+		case name == zipFormat:
+			download, err = c.ExportAllZIP(ctx, opt)
+		case name != format.JSON:
+			err = cli.UsageError("--all writes only JSON and ZIP: name a .json or .zip file, or export one list as %s", name)
+		default:
+			download, err = c.ExportAll(ctx, opt)
+			err = explainOldNode(err)
+		}
+		// A node without ZIP exports refuses the parameter "format". It quotes the name if the parameter is unknown.
+		if e := api.AsError(err); e != nil && name == zipFormat && strings.Trim(e.Field, `"`) == "format" {
+			return errors.New("this node is too old for a ZIP: upgrade it, or export JSON with --attachments")
+		}
+		if err != nil {
+			return err
+		}
+		defer download.Close()
+		if isOutOfDate := download.Consistency == "stale" && opt.Consistency == ""; isOutOfDate {
+			cli.WarnOutOfDate(cmd.ErrOrStderr(), "export")
+			// The attachments must fit the export. Another node may have other to-dos under the same IDs.
+			opt.Consistency = "stale"
+			if c, err = c.At(download.Addr); err != nil {
+				return err
+			}
+		}
+
+		if err := saveExport(cmd, file, download); err != nil {
+			return err
+		}
+		hintAtSuffix(a, cmd, file, name)
+		leftOut := download.LeftOut()
+		if filesDir != "" { // the attachments are saved below
+			delete(leftOut, "attachments")
+		}
+		printOmissions(ctx, c, cmd.ErrOrStderr(), leftOut, opt)
+		if filesDir == "" {
+			return nil
+		}
+		return comments.ExportAttachments(ctx, c, cmd, list, filesDir, opt)
+	})
+	return supplyList(a, cmd, &all, 0)
+}
+
+// isFileName reports whether an argument names a file rather than standard output.
+func isFileName(arg string) bool { return arg != "" && arg != "-" }
+
+// saveExport writes an export to standard output, or with its progress to a file.
+func saveExport(cmd *cobra.Command, file string, download *api.Download) error {
+	if !isFileName(file) {
+		return terminal.CopyText(cmd.OutOrStdout(), download)
+	}
+	stderr := cmd.ErrOrStderr()
+	if cli.Terminal(stderr) {
+		fmt.Fprintf(stderr, "writing %s\n", cli.Safe(file))
+	}
+	content := &exportProgress{download: download, stderr: stderr}
+	return cli.SaveFile(file, func(w io.Writer) error { return terminal.CopyText(w, content) })
+}
+
+// explainOldNode explains the answer of a node that lacks the routes for all lists.
+func explainOldNode(err error) error {
+	if e := api.AsError(err); e != nil && e.Status == http.StatusNotFound && e.Import == nil {
+		return errors.New("this node is too old for --all: upgrade it, or name a list")
+	}
+	return err
+}
