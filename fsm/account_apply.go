@@ -58,6 +58,10 @@ func (r *Replica) applyPerson(update *Person, sender *actor) Result {
 		return r.addPerson(update, sender)
 	case person.Role == Dismissed:
 		return r.result(NoPerson)
+	case letsProgramSignIn(&person, update):
+		return r.result(IsProgram)
+	case update.Role == Program && person.Role != Program:
+		return r.result(Forbidden)
 	case update.Password != "" && !isSelf: // admins send a link instead
 		return r.result(Forbidden)
 	case demotesAdmin && r.hasOneAdmin():
@@ -104,8 +108,12 @@ func (r *Replica) addPerson(request *Person, sender *actor) Result {
 		person.Role = Admin
 	}
 	switch {
-	case len(person.ID) != idSize || request.Name == "" || person.Role > Admin:
+	case len(person.ID) != idSize || request.Name == "" || person.Role == Dismissed:
 		return r.result(NoPerson)
+	case request.Role == Program && !sender.hasAccounts():
+		return r.result(FirstIsProgram)
+	case letsProgramSignIn(&person, request):
+		return r.result(IsProgram)
 	case len(r.rows().people()) >= maxPeople:
 		return r.result(PeopleFull)
 	case !r.renamePerson(&person, request.Name, sender):
@@ -119,7 +127,7 @@ func (r *Replica) addPerson(request *Person, sender *actor) Result {
 			// A newcomer gets a default reminder with their first push target.
 			r.storeProfile(person.ID, Profile{Stage: Newcomer})
 		}
-	} else if r.meta.has(rule.Invitations) && person.Password == "" {
+	} else if r.meta.has(rule.Invitations) && person.Password == "" && person.Role != Program {
 		r.invite(person.ID, sender.id) // without a password, the person has yet to sign in through a link
 	}
 
@@ -219,6 +227,7 @@ func (r *Replica) applySignIn(request *SignIn, sender *actor) Result {
 		if p, _ := r.rows().person(cred.Person); p.Password != request.Password {
 			return r.result(SignedOut) // the password changed after the receiving node checked it
 		}
+	case r.rows().isProgram(cred.Person): // addCredential checks the sender
 	case sender.cred.Hash == "": // there is no link, no password and no session
 		return r.result(SignedOut)
 	case sender.cred.Token || sender.id != cred.Person:
@@ -237,6 +246,14 @@ func (r *Replica) applySignIn(request *SignIn, sender *actor) Result {
 // addCredential stores a new session or token. It replaces the list names in the scope of a token by stored names, and
 // refuses a list that the token's holder may not read.
 func (r *Replica) addCredential(cred *Credential, sender *actor) Result {
+	maker := cred.Person
+	if r.rows().isProgram(cred.Person) {
+		if !sender.mayGiveProgram(cred) {
+			return r.result(IsProgram)
+		}
+		maker = Root
+	}
+
 	holder := actor{rows: r.rows(), firstPerson: r.meta.First, id: cred.Person}
 	scope := cred.Lists
 	cred.Lists = nil
@@ -263,7 +280,7 @@ func (r *Replica) addCredential(cred *Credential, sender *actor) Result {
 
 	r.storeCredential(cred)
 	if cred.Token {
-		r.audit(cred.Person, AuditToken, cred.Person, cred.Name)
+		r.audit(maker, AuditToken, cred.Person, cred.Name)
 	}
 	return r.result(todo.OK)
 }

@@ -10,10 +10,11 @@ import (
 
 // Entries store people by ID, because people can be renamed. Commands, results and the views of a principal have names.
 
-// mayBeAssigned reports whether the person with an ID may write a list, which has its stored name. Anybody else counts as nobody.
+// mayBeAssigned reports whether the person with an ID may write a list, which has its stored name. Anybody else counts as nobody,
+// and so does a program.
 func (a *actor) mayBeAssigned(list *todo.List, person string) bool {
 	p, ok := a.rows.person(person)
-	if !ok || p.Role == Dismissed {
+	if !ok || p.Role == Dismissed || p.Role == Program {
 		return false
 	}
 	owner, _ := a.owner(list.Name)

@@ -8,8 +8,7 @@ import (
 
 // An older program would drop or refuse what a later version has added to a backup.
 func TestBackupNeedsCoversItsContent(t *testing.T) {
-	const usedTTL, usedBytes = true, true
-	needs := backupNeeds(releaseVersion, usedTTL, usedBytes)
+	needs := backupNeeds(releaseVersion, backupContent{ttl: true, bytes: true})
 	for _, table := range tableSpecs {
 		if table.record != 0 && table.since > needs {
 			t.Errorf("backups hold the table %c of version %d, and claim to need %d", table.letter, table.since, needs)

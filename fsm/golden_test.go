@@ -221,7 +221,7 @@ func writeGolden(t *testing.T, dir string) {
 // goldenSteps end goldenHistory with the features of later versions. By then ann is an admin, and nobody is signed in.
 var goldenSteps = []func(n *node){
 	goldenBytes, // first, because it lets a day pass
-	goldenPurposes, goldenKeptTargets,
+	goldenPurposes, goldenKeptTargets, goldenPrograms,
 	goldenBounds, goldenRoles, goldenRights, goldenCalendars, goldenNotices, goldenAlerts, goldenProbe, goldenLinks,
 	goldenProfiles, goldenSubjects, goldenTurns, goldenSections, goldenPurges, goldenLateChanges, goldenStaleTick,
 	goldenZones, goldenImports, goldenComments, goldenPayers, goldenImportedFiles, goldenMentions, goldenReservations,

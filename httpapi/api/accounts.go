@@ -12,7 +12,7 @@ import (
 // Person is somebody with an account.
 type Person struct {
 	Name  string    `json:"name"`
-	Role  string    `json:"role"` // member, admin or dismissed
+	Role  string    `json:"role"` // member, admin, program or dismissed
 	Since time.Time `json:"since"`
 	// UsedBytes counts towards the storage quota. Only People has it, for admins and for the person.
 	UsedBytes int64 `json:"used_bytes,omitempty"`
@@ -134,6 +134,8 @@ type Token struct {
 type Share struct {
 	Person string `json:"person"`
 	May    string `json:"may"`
+
+	Program bool `json:"program,omitempty"` // the account is a program's, which cannot be assigned to-dos
 }
 
 // Shares lists with whom a list is shared.
@@ -195,7 +197,7 @@ func (c *Client) Session(ctx context.Context) (Session, error) {
 	return get[Session](ctx, c, "/v1/session")
 }
 
-// SignIn signs in with a password. It also returns the secret of the session, for Options.Tokens.
+// SignIn signs in with a password. It also returns the secret of the session, for Options.Token.
 func (c *Client) SignIn(ctx context.Context, in SignIn) (Session, string, error) {
 	return c.signIn(ctx, "/v1/session", in)
 }

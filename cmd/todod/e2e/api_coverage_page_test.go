@@ -72,7 +72,7 @@ func (d *day) pageAndReminders() {
 
 // needsAccounts reports whether a route or parameter requires accounts. TestRights covers those.
 func needsAccounts(what string) bool {
-	for _, part := range []string{" /v1/people", " /v1/session", " /v1/tokens", " /v1/audit", " /v1/welcome", "/shares", " /v1/cluster/setup", " /v1/cluster/oidc", " ?owner", " ?stolen"} {
+	for _, part := range []string{" /v1/people", " /v1/programs", " /v1/session", " /v1/tokens", " /v1/audit", " /v1/welcome", "/shares", " /v1/cluster/setup", " /v1/cluster/oidc", " ?owner", " ?stolen"} {
 		if strings.Contains(what, part) {
 			return true
 		}

@@ -1,0 +1,80 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"todod/cmd/internal/cli"
+	"todod/cmd/todod/internal/operator"
+	"todod/httpapi/api"
+)
+
+// addProgram creates the account of 'todod user add --program'.
+func addProgram(ctx context.Context, c *api.Client, cmd *cobra.Command, conn *cli.Connection, request api.NewPerson) error {
+	if request.Admin {
+		return cli.UsageError("a program cannot be an admin: leave out --admin")
+	}
+	program, err := c.AddProgram(ctx, api.NewProgram{Name: request.Name, DisplayName: request.DisplayName})
+	if err != nil {
+		return err
+	}
+	return operator.PrintResult(cmd, conn, program,
+		"added the program %[1]s: share a list with it, and then run 'todod user token %[1]s --only OWNER/LIST'", program.Name)
+}
+
+// resetProgram is 'todod user reset' for a program, which gets no link.
+func resetProgram(ctx context.Context, c *api.Client, cmd *cobra.Command, conn *cli.Connection, name string) error {
+	if err := c.EndProgramTokens(ctx, name); err != nil {
+		return err
+	}
+	return operator.PrintResult(cmd, conn, map[string]string{"person": name},
+		"all tokens of %[1]s have ended: 'todod user token %[1]s' makes a new one", name)
+}
+
+// userTokenCommand returns 'todod user token', which prints a new token of a program's account.
+func userTokenCommand() *cobra.Command {
+	var conn cli.Connection
+	var request api.NewCredential
+	cmd := &cobra.Command{
+		Use: "token NAME", Short: "print a new token for a program's account",
+		Long: `token makes a token for an account of 'todod user add NAME --program', and prints it once. Run it on a machine of the cluster.
+The token ends after 180 days without use. Earlier tokens stay valid, until 'todod user reset NAME' ends them all.`,
+		Example: "  todod user token billing --only ann/app --read-only",
+		Args:    cobra.ExactArgs(1), ValidArgsFunction: cobra.NoFileCompletions,
+	}
+	cmd.Flags().BoolVar(&request.ReadOnly, "read-only", false, "it cannot change anything")
+	cmd.Flags().StringSliceVar(&request.Lists, "only", nil, "`OWNER/LIST[,...]` that it may use (default all lists of the account)")
+	_ = cmd.RegisterFlagCompletionFunc("only", cobra.NoFileCompletions)
+
+	return adminCommand(cmd, &conn, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+		if err := checkFullNames(cmd, request.Lists); err != nil {
+			return err
+		}
+		request.Name = args[0]
+		token, err := c.NewProgramToken(ctx, args[0], request)
+		if err != nil {
+			return err
+		}
+		if conn.JSON() {
+			return cli.PrintJSON(cmd.OutOrStdout(), token)
+		}
+		_, err = fmt.Fprintln(cmd.OutOrStdout(), token.Token)
+		return err
+	})
+}
+
+// checkFullNames refuses an empty --only, and a list without its owner. A short name would mean an empty list of the program.
+func checkFullNames(cmd *cobra.Command, lists []string) error {
+	if cmd.Flags().Changed("only") && len(lists) == 0 {
+		return cli.UsageError("--only is empty: name a list, or leave it out for a token that may use all lists of the account")
+	}
+	for _, list := range lists {
+		if !strings.Contains(list, "/") {
+			return cli.UsageError("--only needs the owner of the list %q: write OWNER/%s", list, list)
+		}
+	}
+	return nil
+}
