@@ -10,7 +10,7 @@ import { connected } from "./stream.ts";
 
 export interface Person {
   name: string;
-  role: "member" | "admin" | "dismissed";
+  role: "member" | "admin" | "program" | "dismissed";
   since: string;
   display_name?: string;
   invited?: boolean;

@@ -41,7 +41,7 @@ export function outsiderNamed(list: string, atWords: string[]): Outsider | undef
   if (atWords.length === 0) return undefined;
   const writers = isShared(list) ? writersOf(list) : [signedInAs()];
   if (!writers) return undefined; // they are not known yet
-  const everybody = people().flatMap((p) => (p.role === "dismissed" ? [] : p.name));
+  const everybody = people().flatMap((p) => (p.role === "dismissed" || p.role === "program" ? [] : p.name));
   const [person] = atWords
     .filter((word) => matching(writers, word).length === 0)
     .map((word) => matching(everybody, word))

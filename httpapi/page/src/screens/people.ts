@@ -52,16 +52,13 @@ function personRow(p: Person, change: Change): HTMLElement {
     refreshPeople();
     resetIfAgreed();
   };
-  const actions = h(
-    "div",
-    {},
+  const forPerson = [
     p.invited ? button(t.newLink, () => newLink().catch(report)) : button(t.reset, resetIfAgreed),
     p.role === "admin"
       ? button(t.makeMember, () => change(p, "PATCH", "", { role: "member" }))
       : button(t.makeAdmin, () => askFirst(t.adminAsk(name), t.adminDoes, t.makeAdmin, makeAdmin)),
-    button(t.remove, remove, "late"),
-  );
-  row.append(actions);
+  ];
+  row.append(h("div", {}, ...(p.role === "program" ? [] : forPerson), button(t.remove, remove, "late")));
   return row;
 }
 
