@@ -29,7 +29,12 @@ func TestSignIn(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
 	add(t, node, "home", "Milk")
-	b := open(t, node, invite(t, node, "ann"))
+	link := invite(t, node, "ann")
+	b := open(t, node, "/welcome#used")
+	b.waitText("#intro", "If you have joined, sign in.")
+	b.waitText(`#sign-in:not([hidden]) a[href="/"]`, "Sign in")
+	b.saveAtBothWidths("used")
+	b.navigate(link) // only the fragment differs
 	b.wait(`document.querySelector("#name").value === "ann" && document.activeElement.id === "password"`)
 	b.keys("short" + kb.Enter)
 	b.wait(`document.querySelector("form:invalid")`)

@@ -22,6 +22,8 @@ func TestListMovesWithItsPhotos(t *testing.T) {
 	waitThread(t, old[0], "home/entries/1", "before.jpg", "It drips.", "after.jpg")
 
 	eve.visit("/settings/import")
+	eve.waitValue(`.export [name="format"]`, "zip")
+	eve.pick(`.export [name="format"]`, "json")
 	eve.saved("Download")
 	eve.waitText(".left-out", "Not in this file: attached files (2). The ZIP has them. 1 list that is shared with you is not in the file.")
 	eve.checkLook(axe, "export")

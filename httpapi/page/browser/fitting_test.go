@@ -42,7 +42,7 @@ func TestSelectionBarOnAPhone(t *testing.T) {
 	b.expect("apart", boxes+`.at(-1).left > innerWidth / 2`, "true")
 	b.keysWith(chromedp.ModifierCtrl, "k")
 	b.waitText("dialog li", "Done")
-	b.expect("palette", query("dialog li")+`.textContent`, "Done") // Space does not complete a selection
+	b.expect("palette", query("dialog li")+`.querySelector("kbd")`, "null") // Space does not complete a selection
 }
 
 // Large German text leaves a list its name and its menu beside an open to-do, and fits the sheets of a phone.

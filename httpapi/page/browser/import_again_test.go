@@ -1,6 +1,9 @@
 package browser_test
 
-import "testing"
+import (
+	"fmt"
+	"testing"
+)
 
 // A second import keeps an edit and says so, until one chooses to overwrite. The preview comes before the menus of the columns.
 func TestSecondImportInThePage(t *testing.T) {
@@ -24,4 +27,41 @@ func TestSecondImportInThePage(t *testing.T) {
 	b.checkLook(axeCore(t), "again")
 	b.press("Import 1 to-do")
 	waitFor(t, "book", func() string { return stored(t, node, "Trip", "notes") })
+}
+
+// breakImportJS lets the next import store only the first line of its file, and then fail. The reply is lost unless it reports.
+const breakImportJS = `void (window.fetch = ((send, reports) => async (url, init) => {
+	if (init?.method !== "POST" || !url.includes("/import?") || url.includes("dry_run")) return send(url, init);
+	window.fetch = send;
+	const report = await (await send(url, {...init, body: (await init.body.text()).split("\n")[0]})).json();
+	if (!reports) throw new TypeError("lost");
+	return Response.json({status: 503, code: "no_leader", outcome: "not_applied", import: report}, {status: 503});
+})(fetch, %t))`
+
+func TestUndoOfARetriedImport(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	b := open(t, node, "/settings/import")
+	importTwiceAndUndo := func(file string, reports bool) {
+		b.waitText(".import", "Choose a file")
+		b.dropFile(file, "- [ ] Paint\n- [ ] Mow\n")
+		b.waitText(".summary", "2 new")
+		b.eval(fmt.Sprintf(breakImportJS, reports))
+		b.press("Import 2 to-dos")
+		b.press("Try again")
+		b.press("Import 1 to-do")
+		b.waitText(".import", "Imported")
+		b.press("Undo the import")
+	}
+
+	importTwiceAndUndo("garden.md", true)
+	b.waitText(".import", "The import was undone.")
+	if got := listNames(t, node, ""); got != "" {
+		t.Errorf("the undo of both attempts left the lists %q, want none", got)
+	}
+
+	importTwiceAndUndo("house.md", false)
+	b.waitText(".import", "undone only in part")
+	b.waitStored("house", "title", "Paint")
+	b.saveAtBothWidths("part")
 }

@@ -209,6 +209,7 @@ func TestImportAndExport(t *testing.T) {
 		t.Errorf("the notes lack who is responsible: %q", got)
 	}
 
+	b.pick(`.export [name="format"]`, "json")
 	name, content := b.saved("Download")
 	var all struct{ Lists []struct{ List string } }
 	if err := json.Unmarshal([]byte(content), &all); err != nil || name != "lists.json" || fmt.Sprint(all.Lists) != "[{Küche} {Money}]" {

@@ -123,6 +123,16 @@ func TestPreferences(t *testing.T) {
 	phone.waitText(`.side a[href="/filter?f=%23call"]`, "Calls")
 	waitFor(t, "cba", lists(phone))
 	phone.saveScreenshot("phone")
+
+	b.waitText("h1", "Calls")
+	b.stopClock() // the toast stays
+	b.saveAtBothWidths("saved")
+	b.press("Remove this filter")
+	b.waitToast("Filter removed: Calls")
+	b.waitText("h1", "Filters")
+	b.press("Undo")
+	b.waitToast("Undid “Filter removed: Calls”")
+	b.waitText("h1", "Calls")
 }
 
 // Preferences are not queued, so saving a filter offline must report the failure.

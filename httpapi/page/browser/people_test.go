@@ -170,11 +170,12 @@ func TestReminderStaysUntilAnswered(t *testing.T) {
 	node := start(t, 1)[0]
 	lists := []string{"a", "b", "c", "d"}
 	for _, list := range lists {
-		add(t, node, list, "Chore "+list)
+		add(t, node, list, "Chore "+list+" tomorrow 04:47")
 	}
 	b := open(t, node, "/").asPhone()
 	remindSoon(t, node, lists...)
 	b.waitText(".ring", "1 of 4")
+	b.waitText(".ring-head", "Due tomorrow, 04:47")
 	b.wait(`!document.querySelector(".ring").contains(document.activeElement)`)
 	b.checkPhone(axeCore(t), "ring", ".ring")
 	b.visit("/upcoming")

@@ -42,6 +42,14 @@ func TestSearch(t *testing.T) {
 	b.wait(`document.querySelector("aside .notes")?.value === "Café Central"`)
 	b.visit("/search?q=nobody")
 	b.waitText(".rows", "No to-do has these words")
+
+	addMany(t, node, "many", 50, nil)
+	b.visit("/search?q=to-do")
+	b.waitAll("main header p", "50")
+	add(t, node, "many", "To-do beyond the limit")
+	b.visit("/search?q=to-do")
+	b.waitText("main header p", "+")
+	b.saveAtBothWidths("more")
 }
 
 // An invalid filter is explained, and a matching change appears without a reload.

@@ -141,6 +141,24 @@ func TestSections(t *testing.T) {
 		b.waitSections(":Soap Dairy/Eggs: Fruit:Milk")
 	})
 
+	step("a merge does not shift a click to another section", func(t *testing.T) {
+		call(t, node, "POST", "/v1/lists", object{"name": "aldi", "sections": []string{"Fruit", "Bread", "Dairy", "Household"}})
+		b.visit("/list/aldi")
+		b.fromListMenu("Sections")
+		typeOver := func(section, text string) {
+			b.click(fmt.Sprintf(`dialog [aria-label="Name of %s"]`, section))
+			b.eval(`document.activeElement.select()`)
+			b.write(text)
+		}
+		typeOver("Fruit", "Household")
+		b.click(`dialog [aria-label="Delete Bread"]`)
+		waitFor(t, "[Dairy Household]", storedSections(t, node, "aldi"))
+		typeOver("Household", "Soap")
+		b.click(`dialog [aria-label="Move Household up"]`)
+		waitFor(t, "[Soap Dairy]", storedSections(t, node, "aldi"))
+		b.keys(kb.Escape)
+	})
+
 	step("a late read does not undo a newer change", func(t *testing.T) {
 		add(t, node, "market", "Soap")
 		stored := storedSections(t, node, "market")

@@ -65,8 +65,22 @@ func TestReminderSettings(t *testing.T) {
 	b.checkLook(axe, "mail")
 	b.pick(`[name="kind"]`, "webhook")
 	b.wait(`!document.querySelector('[name="server"]')`)
+	b.pick(`[name="address"]`, hook.URL+"/mistyped")
+	b.press("Add and send a test")
+	b.waitText(".targets", "The last message did not arrive")
+
+	// The form keeps its fields, and the corrected target takes the place of the first, with its notices.
+	b.waitValue(`[name="address"]`, hook.URL+"/mistyped")
 	b.pick(`[name="address"]`, hook.URL+"/secret-path")
 	b.press("Add and send a test")
+	waitFor(t, hook.URL+"/secret-path true", func() string {
+		var all []string
+		for _, target := range call(t, node, "GET", "/v1/reminders", nil)["targets"].([]any) {
+			all = append(all, fmt.Sprint(target.(map[string]any)["address"], " ", target.(map[string]any)["notices"]))
+		}
+		return strings.Join(all, "|")
+	})
+	b.idle()
 	b.waitText(".target", "whsec_")
 	b.waitText(".targets", "The last message did not arrive")
 	b.waitText(".failed", "403")
@@ -77,6 +91,7 @@ func TestReminderSettings(t *testing.T) {
 	works.Store(true)
 	b.press("Test")
 	b.waitText(".targets", "Last message arrived")
+	b.waitValue(`[name="address"]`, "")
 	b.press("Send again")
 	waitFor(t, "test[] test[]", messages)
 	b.wait(`!document.querySelector(".failed li")`)

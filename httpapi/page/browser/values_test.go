@@ -68,10 +68,21 @@ func TestOnlyAFinishedValueIsSaved(t *testing.T) {
 		b.wait(query("aside .conflict"))
 		waitStored(t, node, "app", "notes", "newer")
 	})
-	b.step(t, "under another title they are ordinary notes", func(t *testing.T) {
-		call(t, node, "PATCH", path, object{"title": "Settings"})
-		b.waitValue("aside .title", "Settings")
+	b.step(t, "another title needs a yes, and makes ordinary notes that keep their line ends", func(t *testing.T) {
+		b.click("aside .conflict button")
+		call(t, node, "PATCH", path, object{"notes": "a\r\nb"})
+		b.waitValue(field, "a\nb")
+		b.retype("aside .title", "Settings")
+		b.waitText("dialog", "Programs still read it under the key “app.ini”.")
+		b.saveAtBothWidths("rename")
+		b.press("Cancel")
+		b.waitValue("aside .title", "app.ini")
+		b.retype("aside .title", "Settings")
+		b.press("Rename")
+		waitStored(t, node, "app", "title", "Settings")
 		b.expect("notes", kind, "Notes,true,false")
+		typeAtEnd(kb.Enter + "c")
+		want(t, "a\r\nb\r\nc")
 	})
 }
 
@@ -117,6 +128,28 @@ func TestDetailsShowALifetime(t *testing.T) {
 	// A put without a lifetime makes the value permanent.
 	call(t, node, "POST", "/v1/batch", object{"commands": []object{{"op": "put", "list": "app", "key": "lock", "value": "n1"}}})
 	b.wait(query(note) + ".hidden")
+
+	typeWhileItGoes := func(text string, remove func()) {
+		b.click("aside .notes")
+		b.keys(kb.End + text)
+		remove()
+		b.waitText("aside .conflict pre", "n1"+text)
+	}
+	b.step(t, "a purged value is put back under its key", func(t *testing.T) {
+		typeWhileItGoes("3", func() { call(t, node, "DELETE", "/v1/lists/app/entries/1?purge=true", nil) })
+		b.click("aside .conflict button:last-of-type")
+		waitStored(t, node, "app", "notes", "n13")
+		waitStored(t, node, "app", "uid", "lock")
+	})
+	b.step(t, "an expired value stays gone", func(t *testing.T) {
+		put(86_400)
+		b.visit("/list/app/2")
+		b.waitText(note, "Expires")
+		typeWhileItGoes("4", func() { put(1) })
+		b.waitText("aside .conflict h3", "This value has expired")
+		b.waitAll("aside .conflict button", "Discard your change")
+		b.saveAtBothWidths("expired")
+	})
 }
 
 func TestHugeListHidesNoOther(t *testing.T) {

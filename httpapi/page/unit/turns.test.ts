@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { merge } from "../src/base/merge.ts";
 import type { Entry, List } from "../src/base/types.ts";
 import { type Change, type Edit, type ListEdit, isLate, listRequest, overlayEntries, overlayLists, planBatch } from "../src/data/queue.ts";
-import { exchanged, turnOrder } from "../src/data/turn_order.ts";
+import { exchanged, swapsWith, turnOrder } from "../src/data/turn_order.ts";
 import { swapped } from "../src/data/turns.ts";
 
 const ticked = "2030-03-01T10:00:00.5Z";
@@ -94,4 +94,12 @@ test("waiting hand-overs and assignments show the turns that will follow", () =>
   assert.deepEqual(shown(handOver, { ...name, op: "patch", set: { notes: "x" } }), ["tom", "tom", "ann", "eve"]);
   assert.deepEqual(shown(handOver, { ...handOver, set: { assignee: "eve" } }), ["eve", "tom", "ann"]);
   assert.deepEqual(shown(handOver, { ...name, op: "patch", set: { assignee: "ann" } }), ["ann", "eve", "tom"]);
+});
+
+test("a swap needs two people who still count", () => {
+  const without = (removed: string) => (person: string) => person !== removed;
+  assert.equal(swapsWith(bins, without("")), "tom");
+  assert.equal(swapsWith(bins, without("tom")), "ann");
+  assert.equal(swapsWith(bins, without("eve")), undefined);
+  assert.equal(swapsWith({ ...bins, assignee: "ann", instead_of: "eve" }, without("eve")), undefined);
 });

@@ -27,6 +27,7 @@ async function ask(path, body, prefix = "") {
     at("display-name").select();
     return undefined;
   }
+  if (welcome && told.code === "gone") at("sign-in").hidden = false;
   problem.textContent = (told.reason === "provider_down" && providerTexts.outcomes.down) || (problems[prefix + told.code] || problems[told.code] || (document.documentElement.lang === "en" && told.detail) || problems.other).replace("{minutes}", minutes);
   return undefined;
 }
@@ -209,6 +210,7 @@ async function deleteCopies() {
 if (!welcome) deleteCopies();
 if (!welcome) offerProvider();
 if (form.dataset.kind === "welcome") {
+  addEventListener("hashchange", () => location.reload()); // another link was opened in this tab
   form.hidden = true;
   ask("/v1/welcome", { code }).then((who) => {
     if (!who) {

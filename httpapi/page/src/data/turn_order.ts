@@ -15,6 +15,14 @@ export function turnOrder(e: Entry, mayWrite: (name: string) => boolean): string
   return [assignee && mayWrite(assignee) ? assignee : "", ...next.filter(mayWrite)];
 }
 
+/** swapsWith returns the person who would get the current turn by a swap, or undefined unless both people still count. */
+export function swapsWith(e: Entry, mayWrite: (name: string) => boolean): string | undefined {
+  const { assignee = "", rotation = [], instead_of: owner = assignee } = e;
+  const [current, next] = turnOrder(e, mayWrite);
+  const hasTurn = current && rotation.includes(owner) && mayWrite(owner);
+  return hasTurn && next !== owner ? next : undefined;
+}
+
 /** exchanged returns the fields that exchange two people of the rotation. The current turn goes with its place. */
 export function exchanged(e: Entry, a: string, b: string): Fields {
   if (a === e.assignee || b === e.assignee) return swapped(e, a === e.assignee ? b : a);

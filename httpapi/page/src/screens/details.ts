@@ -18,6 +18,7 @@ import { unsentComment } from "./comment_form.ts";
 import { type Address, watchEntry } from "./details_entry.ts";
 import { facts } from "./details_facts.ts";
 import { detailsMenu } from "./details_menu.ts";
+import { isValue, mayRename } from "./details_notes.ts";
 import { parentLink, subtasks } from "./details_subtasks.ts";
 import { thread } from "./details_thread.ts";
 import { type Menu, passedOption, selectField } from "./fact.ts";
@@ -28,10 +29,12 @@ const words = TEXTS("details");
 /** What a phone's sheet covers. The toasts stay usable above it. */
 const covered = "main > .sheet, main > .conflicts, .bar";
 
-function saveTitle(text: string, from: Entry): void {
+function saveTitle(text: string, from: Entry): unknown {
   const title = text.replace(/[\s\p{Cc}]+/gu, " ").trim();
   if ([...title].length > 1000) throw words.titleTooLong;
-  if (title) setFields([from], { title });
+  if (!title) return;
+  const rename = (): void => setFields([from], { title });
+  return isValue(from) ? mayRename(from, title).then((agreed) => agreed && rename()) : rename();
 }
 
 /** listChooser names the list of a to-do, and moves it to another. */
@@ -71,7 +74,13 @@ const top = (...parts: HTMLElement[]): HTMLElement =>
   );
 
 function details(e: () => Entry, conflicts: HTMLElement): HTMLElement[] {
-  const [title, titleProblem] = editor(e, { name: "title", label: t.title, show: (e) => e.title, save: saveTitle });
+  const [title, titleProblem] = editor(e, {
+    name: "title",
+    label: t.title,
+    show: (e) => e.title,
+    save: saveTitle,
+    mustBeFinished: isValue,
+  });
   effect(() => setProp(title, "readonly", !mayWrite(e().list)));
   const tick = checkbox(() => toggleDone([e()]));
   effect(() => tick.update(e()));

@@ -7,16 +7,23 @@ import type { Entry } from "../base/types.ts";
 import { effect, h, setProp } from "../base/view.ts";
 import { mayWrite } from "../data/store.ts";
 import { setFields } from "../ui/actions.ts";
+import { ask } from "../ui/ask.ts";
 import { editor } from "../ui/editor.ts";
 import { type Fact, textFact } from "./fact.ts";
 
 const words = TEXTS("details");
 
-const isValue = (e: Entry): boolean => e.title === e.uid;
+export const isValue = (e: Entry): boolean => e.title === e.uid;
 const notesOf = (e: Entry): string => e.notes ?? "";
 
+/** mayRename asks before a value gets another title, because it is edited as ordinary notes from then on. */
+export async function mayRename(e: Entry, title: string): Promise<boolean> {
+  if (!isValue(e) || title === e.title) return true;
+  return ask(words.renameValue, words.renameValueHelp(e.title), words.rename);
+}
+
 function saveNotes(typed: string, from: Entry): void {
-  const notes = isValue(from) ? withLineEndsOf(notesOf(from), typed) : typed;
+  const notes = withLineEndsOf(notesOf(from), typed);
   if (notes === notesOf(from)) return;
   if (new Blob([notes]).size > 16 << 10) throw words.notesTooLong;
   setFields([from], { notes: notes.replace(/(?![\t\n\r])\p{Cc}/gu, " ") });

@@ -281,7 +281,7 @@ export function importSection(list?: string): { node: HTMLElement; take(files: F
     importing: () => [progressBar(text.importing)],
     done: reportStep,
     undoing: () => [progressBar(text.undoing)],
-    undone: () => [h("p", { tabindex: -1 }, text.undone), ...chooseStep()],
+    undone: () => [h("p", { tabindex: -1 }, job.hasUnknownRevs() ? text.undoneInPart : text.undone), ...chooseStep()],
   };
   const body = h("div", { class: "stack import" });
   const render = () => {

@@ -1,9 +1,10 @@
 // The command palette, the prompts for a title or a list, and the keyboard help.
 
 import { h, setProp } from "../base/view.ts";
-import { findList, listDialog } from "../ui/list_dialog.ts";
-import { actionTargets, deleteEntries, isSelecting, keysReachToDos, moveToList, screenEntries, toggleDone } from "../ui/actions.ts";
-import { editEntries, findEntry } from "../data/changes.ts";
+import { listDialog } from "../ui/list_dialog.ts";
+import { actionTargets, deleteEntries, isSelecting, keysReachToDos, moveToList, screenEntries, titleOrCount, toggleDone } from "../ui/actions.ts";
+import { editEntries, editList, findEntry } from "../data/changes.ts";
+import { matching } from "../data/commands.ts";
 import { orderedLists } from "../data/preferences.ts";
 import { lastTabPath } from "../data/last_tabs.ts";
 import { navigate, route } from "../data/route.ts";
@@ -21,22 +22,35 @@ import { theme } from "../ui/theme.ts";
 import { signOut } from "./sign_out.ts";
 import { reschedule } from "./when_picker.ts";
 import { deleteAndMoveOn, moveOnFrom } from "./keys.ts";
+import { mayRename } from "./details_notes.ts";
+import { nameAndTitle, nameProblem } from "./list_sheet.ts";
 import { mineTitle } from "./mine.ts";
 import { t } from "../base/messages.ts";
 import type { Entry } from "../base/types.ts";
+import "./palette.css";
 
 const texts = TEXTS("palette");
 
 const words = TEXTS("selectionBar");
 
-interface Command {
+export interface Command {
   text: string;
+  about?: string; // the to-dos on which it acts; typing does not search it
   hint?: string;
   run(): void;
 }
 
+const maxRows = 12;
+
+function commandRow({ text, about, hint }: Command, index: number, isActive: boolean, onclick: () => void): HTMLElement {
+  const label = h("span", { class: about && "about" }, text, about && ": ", about && h("bdi", {}, about));
+  return h("li", { role: "option", id: `command${index}`, "aria-selected": String(isActive), onclick }, label, hint && h("kbd", {}, hint));
+}
+
+const noteRow = (text: string): HTMLElement => h("li", { role: "option", class: "soft", "aria-disabled": "true" }, text);
+
 /** commandDialog lists commands and filters them as the user types. other may add a command for the typed text. */
-export function commandDialog(label: string, commands: Command[], other?: (text: string) => Command | undefined): void {
+export function commandDialog(label: string, commands: Command[], other?: (text: string) => Command | undefined, whenEmpty = texts.noCommand): void {
   const input = h("input", { role: "combobox", "aria-label": label, placeholder: label, "aria-expanded": "true", "aria-controls": "commands", autocomplete: "off" });
   const list = h("ul", { role: "listbox", id: "commands", "aria-label": label });
   const box = sheet({ title: label, head: [input], class: "form" }, list);
@@ -48,12 +62,14 @@ export function commandDialog(label: string, commands: Command[], other?: (text:
     command?.run();
   };
   const draw = () => {
-    const text = input.value.trim().toLowerCase();
-    const more = input.value.trim() ? other?.(input.value.trim()) : undefined;
-    found = [...commands.filter((c) => c.text.toLowerCase().includes(text)), ...(more ? [more] : [])].slice(0, 12);
+    const text = input.value.trim();
+    const matches = matching(commands, text);
+    const last = text ? other?.(text) : undefined;
+    found = [...matches.slice(0, maxRows), ...(last ? [last] : [])];
     active = Math.min(active, Math.max(0, found.length - 1));
-    list.replaceChildren(...found.map((c, i) => h("li", { role: "option", id: `command${i}`, "aria-selected": i === active ? "true" : "false", onclick: () => run(c) }, c.text, c.hint ? h("kbd", {}, c.hint) : undefined)));
-    if (!found.length) list.replaceChildren(h("li", { role: "option", "aria-disabled": "true" }, texts.noCommand));
+    list.replaceChildren(...found.map((c, i) => commandRow(c, i, i === active, () => run(c))));
+    if (matches.length > maxRows) list.append(noteRow(texts.more(matches.length - maxRows)));
+    if (!found.length) list.append(noteRow(whenEmpty));
     setProp(input, "aria-activedescendant", found.length ? `command${active}` : undefined);
   };
   input.addEventListener("input", () => ((active = 0), draw()));
@@ -80,24 +96,37 @@ export function chooseList(todos: Entry[]): void {
     const hasOpenToDoLeft = open && !findEntry(open.list, open.id);
     if (hasOpenToDoLeft && keysReachToDos()) moveOnFrom(todos, before);
   };
-  const newList = (text: string): Command | undefined =>
-    findList(text) ? undefined : { text: `${t.newList}: ${text}`, run: () => move(text) };
+  const newList = (text: string): Command | undefined => {
+    const { name, title } = nameAndTitle(text);
+    if (nameProblem(text) || nameProblem(name)) return undefined;
+    const run = (): void => {
+      if (title) editList({ op: "add", list: name, set: { title } }, text); // a move makes only a list without a title
+      move(name);
+    };
+    return { text: `${t.newList}: ${text}`, run };
+  };
   commandDialog(texts.setList, listCommands(move), newList);
 }
 
 export const chooseAssignee = (todos: Entry[]) => void import("./selection_actions.ts").then((m) => m.chooseAssignee(todos), toast);
 export const chooseSection = (todos: Entry[]) => void import("./selection_actions.ts").then((m) => m.chooseSection(todos), toast);
+export const chooseTag = (todos: Entry[]) => void import("./selection_actions.ts").then((m) => m.chooseTag(todos), toast);
 
 export { reschedule };
 
 export const rescheduleByKeys = (todos: Entry[]): void => reschedule(todos, true);
 
-export const promptTitle = (e: Entry) => promptText(t.title, e.title, (text) => text.trim() && editEntries([[e, { set: { title: text.trim() } }]], t.changedField.title(text.trim())));
+export function promptTitle(e: Entry): void {
+  promptText(t.title, e.title, async (text) => {
+    const title = text.trim();
+    if (title && (await mayRename(e, title))) editEntries([[e, { set: { title } }]], t.changedField.title(title));
+  });
+}
 
 const themes = ["", "light", "dark"];
 
 export function palette(): void {
-  const todos = actionTargets();
+  const todos = document.activeElement?.closest(".compose") ? [] : actionTargets(); // the add field is about no to-do
   const remove = document.activeElement?.closest("li.row.open") ? deleteAndMoveOn : deleteEntries;
   const entryCommands: Command[] = todos.length
     ? [
@@ -107,11 +136,12 @@ export function palette(): void {
         ...(signedInAs() ? [{ text: words.assign, hint: "@", run: () => chooseAssignee(todos) }] : []),
         { text: words.section, run: () => chooseSection(todos) },
         { text: t.Delete, hint: TEXTS("keyHelp").deleteKey, run: () => remove(todos) },
+        { text: t.tags, hint: isSelecting() ? "#" : undefined, run: () => chooseTag(todos) },
       ]
     : [];
   const { view, list } = route();
   commandDialog(t.palette, [
-    ...entryCommands,
+    ...entryCommands.map((command) => ({ ...command, about: titleOrCount(todos) })),
     ...(view === "list" && lists().has(list) ? [{ text: `${t.editList}: ${listTitle(list)}`, run: () => listDialog(list) }] : []),
     ...(view === "list" && lists().has(list) ? [{ text: (muted().has(list) ? texts.unmute : texts.mute)(listTitle(list)), run: () => mute(list, !muted().has(list)) }] : []),
     ...(view === "list" && lists().has(list) && signedInAs() ? [{ text: words.share(listTitle(list)), run: () => shareList(list) }] : []),

@@ -1,6 +1,6 @@
-// Queues a blocked change again. After a restore or a rollback, ids are used again, so it first looks for the change's to-dos.
+// Queues a blocked change again. It first looks for the change's to-dos, which may be gone, or have lost their ids in a restore.
 
-import type { Entry, Fields, Problem } from "../base/types.ts";
+import type { Entry, Problem } from "../base/types.ts";
 import { blockedChanges, dequeue, enqueue, predatesRestore } from "../data/changes.ts";
 import { newKey, request } from "../data/client.ts";
 import { dropped, setDropped } from "../data/dropped.ts";
@@ -52,10 +52,11 @@ function addresses(c: Change): [list: string, id: number][] {
 async function findGone(c: Change): Promise<Set<string>> {
   const needsTrash = c.kind === "lost" || c.edits?.some(({ op }) => op === "restore");
   const trash = needsTrash ? (await getUpTo<"trash", Entry>(maxTrash, "trash", "/v1/trash")).trash : [];
+  const checksIdentity = mayNameOthers(c);
   const gone = new Set<string>();
   for (const [list, id] of addresses(c)) {
     const e = trash.find((one) => one.list === list && one.id === id) ?? (await readEntry(list, id));
-    if (!e || !isMeant(c, list, id, e)) gone.add(keyOf(list, id));
+    if (!e || (checksIdentity && !isMeant(c, list, id, e))) gone.add(keyOf(list, id));
   }
   return gone;
 }
@@ -66,13 +67,30 @@ function mayNameOthers(c: Change): boolean {
   return c.kind === "backup" || predatesRestore(c) || Boolean(c.saw?.some(isReplaced));
 }
 
-/** asAdd returns an edit that adds a lost to-do anew, with the fields that a patch has set. */
-function asAdd(c: Change, { list, id, set }: Edit, as: number): Edit {
-  const seen: Fields = seenAs(c, list, id).find((e) => e.id === id) ?? {};
+/** seenEntry returns the to-do of an edit as the user saw it, if the change has it. */
+const seenEntry = (c: Change, { list, id }: Edit): Entry | undefined => seenAs(c, list, id).find((e) => e.id === id);
+
+/** asAdd returns an edit that adds a lost to-do anew, with the fields that a patch has set. A value keeps its key. */
+function asAdd(c: Change, patch: Edit, as: number): Edit {
+  const seen: Partial<Entry> = seenEntry(c, patch) ?? {};
   const { title = c.says, notes, date, time, tz, priority, tags, repeat, repeat_from, remind, start } = seen;
   const fields = { title, notes, date, time, tz, priority, tags, repeat, repeat_from, remind, start };
+  const key = seen.uid === title ? seen.uid : undefined; // other lists may have it too, so it cannot name the edit's to-do
   const uid = newKey();
-  return { op: "add", list, id: 0, uid, as, set: { ...fields, ...set, parent: undefined, uid } };
+  const set = { ...fields, ...patch.set, parent: undefined, uid: key ?? uid };
+  return { op: "add", list: patch.list, id: 0, uid: key ? undefined : uid, as, set };
+}
+
+/** addAnew adds the lost to-dos of some patches, and first asks unless the user has chosen that. An expired value stays gone. */
+function addAnew(c: Change, patches: Edit[]): void {
+  const common = { says: c.says, at: c.at, zone: c.zone };
+  const question = { stuck: "lost", kind: "lost" } as const;
+  const expired = patches.filter((edit) => seenEntry(c, edit)?.ttl);
+  for (const edit of expired) enqueue({ ...common, ...question, edits: [edit], saw: c.saw });
+
+  const lasting = patches.filter((edit) => !expired.includes(edit));
+  const adds = lasting.map((edit, i) => asAdd(c, edit, -(c.n * 1000 + i))); // a change has up to 1,000 edits
+  if (adds.length > 0) enqueue({ ...common, ...(c.kind !== "lost" && question), edits: adds });
 }
 
 /** withoutGone returns the edits whose to-dos are still there. It offers to put back those that have typed fields. */
@@ -81,11 +99,11 @@ function withoutGone(c: Change, all: Edit[], gone: Set<string>): Edit[] {
   const lacksEntry = ({ op, list, id, set, place }: Edit): boolean =>
     isGone(list, id) || isGone(list, place?.before ?? place?.after) || (op !== "add" && isGone(list, set?.parent));
   const lost = all.filter(lacksEntry);
-  const patches = lost.filter(({ op, list, id, set }) => op === "patch" && !isTick(set) && isGone(list, id));
-  if (patches.length > 0) {
-    const adds = patches.map((edit, i) => asAdd(c, edit, -(c.n * 1000 + i))); // a change has up to 1,000 edits
-    enqueue({ says: c.says, at: c.at, zone: c.zone, stuck: "lost", kind: "lost", edits: adds });
-  }
+  const canBeAdded = (edit: Edit): boolean => !seenEntry(c, edit)?.bytes; // the page never had the bytes of such a value
+  const patches = lost
+    .filter(({ op, list, id, set }) => op === "patch" && !isTick(set) && isGone(list, id))
+    .filter(canBeAdded);
+  addAnew(c, patches);
   if (lost.length > patches.length) setDropped([...dropped(), `${c.says} · ${words.goneEntry}`]);
 
   const atTopLevel = (edit: Edit): Edit => ({ ...edit, set: { ...edit.set, parent: undefined } });
@@ -122,7 +140,7 @@ function withoutRefusedParent(c: Change): Change {
 /** retry queues a blocked change again, unless it is no longer blocked by then. It throws as get does. */
 export async function retry(blocked: Change): Promise<void> {
   const c = withoutRefusedParent(followed(blocked, storedLists()));
-  const gone = mayNameOthers(c) ? await findGone(c) : new Set<string>();
+  const gone = c.kind === "lost" || mayNameOthers(c) ? await findGone(c) : new Set<string>();
   if (!blockedChanges().includes(blocked)) return;
   queueAgain(c, gone);
   dequeue(blocked); // last, so that closing the page in between loses nothing

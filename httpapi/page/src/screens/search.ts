@@ -5,7 +5,7 @@ import { get, outage } from "../data/client.ts";
 import { defaultList } from "../ui/add_field.ts";
 import { entries, findEntry, quickAdd, rowKey } from "../data/changes.ts";
 import { zone } from "../base/dates.ts";
-import { preferences, updatePreferences } from "../data/preferences.ts";
+import { preferences } from "../data/preferences.ts";
 import { navigate, route } from "../data/route.ts";
 import { focusRow, rowList } from "../ui/row.ts";
 import { toast } from "../ui/toast.ts";
@@ -17,7 +17,7 @@ import { problemText } from "../data/problems.ts";
 import { t } from "../base/messages.ts";
 import { matchOf, spaced, wordsOf } from "../base/words.ts";
 import { commentCount } from "../ui/row_texts.ts";
-import type { Entry, Preferences } from "../base/types.ts";
+import type { Entry } from "../base/types.ts";
 
 const maxHits = 50; // of the loaded to-dos, and of the node
 
@@ -68,7 +68,7 @@ function searchLocally(text: string): Entry[] {
   if (!text) return [];
   const all = entries().filter((e) => (words.length ? matchOf(textsOf(e)[1], words) : e.title.includes(text)));
   const ranks = Map.groupBy(all, (e) => matchOf(textsOf(e)[0], words));
-  return [2, 1, 0].flatMap((rank) => ranks.get(rank) ?? []).slice(0, maxHits);
+  return [2, 1, 0].flatMap((rank) => ranks.get(rank) ?? []);
 }
 
 /** commentExcerpts returns the excerpts of hits that have some of the words only in their comments. */
@@ -110,7 +110,7 @@ export function searchScreen(text: string): ScreenSpec {
   const shown = new Map<string, Entry>(); // for the typed text, in the order of arrival, so that no row moves
   const local = computed(() => searchLocally(typed()));
   const order = computed(() => {
-    for (const e of local()) shown.set(rowKey(e), e);
+    for (const e of local().slice(0, maxHits)) shown.set(rowKey(e), e);
     for (const e of found()?.entries ?? []) if (!shown.has(rowKey(e))) shown.set(rowKey(e), e); // it may have moved since
     return [...new Set([...shown.values()].flatMap((e) => findEntry(e.list, e.id) ?? []))];
   });
@@ -144,26 +144,18 @@ export function searchScreen(text: string): ScreenSpec {
   });
   queueMicrotask(() => input.focus());
   const lacksRows = (): boolean => hasGaps() && Boolean(outage()); // otherwise the node finds the rest
-  return { title: () => t.Search, note: () => (found() || order().length ? String(order().length) : ""), tabs: searchTabs("words"), tabsOnPhone: true, field: form, rows, lacksRows, order };
+  const count = (): string => order().length + (found()?.next || local().length > order().length ? "+" : "");
+  return { title: () => t.Search, note: () => (found() || order().length ? count() : ""), tabs: searchTabs("words"), tabsOnPhone: true, field: form, rows, lacksRows, order };
 }
 
-const isSaved = (text: string) => preferences().filters.some((f) => f.filter === text);
-
-/** toggleSavedFilter removes a saved filter, or asks for a name and saves it. */
-function toggleSavedFilter(text: string): void {
-  const others = preferences().filters.filter((f) => f.filter !== text);
-  const save = async (filters: Preferences["filters"]) => toast((await updatePreferences({ filters })) || t.filtersSaved);
-  const saveAs = (name: string) => save([...others, { name: name.trim() || text, filter: text }]);
-  if (isSaved(text)) void save(others);
-  else import("../ui/prompt.ts").then((m) => m.promptText(t.name, text, saveAs), toast);
-}
+const savedName = (text: string) => preferences().filters.find((f) => f.filter === text)?.name;
 
 export function filterScreen(): ScreenSpec {
   const rows = scroller();
   const text = () => route().query.get("f") ?? "";
   const trimmed = () => filterOf(text().trim());
   const { found, errorText, search } = debouncedSearch(150, (filter, signal) => getUpTo<"entries", Entry>(500, "entries", "/v1/entries", { filter, tz: zone, sort: "due,order" }, { signal, timeout: 3000 }));
-  const saveButton = h("button", { type: "button", class: "link", hidden: () => !trimmed() || errorText() !== "", onclick: () => toggleSavedFilter(trimmed()) }, () => (isSaved(trimmed()) ? t.dropFilter : t.saveFilter));
+  const saveButton = h("button", { type: "button", class: "link", hidden: () => !trimmed() || errorText() !== "", onclick: () => import("./saved_filters.ts").then((m) => m.toggleSavedFilter(trimmed()), toast) }, () => (savedName(trimmed()) ? t.dropFilter : t.saveFilter));
   const [form, input] = searchField(t.filter, t.filterHint, text, "filter", [saveButton]);
   form.append(h("div", { class: "preview", role: "status" }, h("span", { class: () => (errorText() ? "late" : "") }, () => errorText() || (trimmed() === text().trim() ? t.filterHelp : t.readAs(trimmed())))));
   const order = computed(() => (found()?.entries ?? []).map((e) => findEntry(e.list, e.id)).filter((e) => e !== undefined));
@@ -175,5 +167,5 @@ export function filterScreen(): ScreenSpec {
   });
   if (!trimmed()) queueMicrotask(() => input.focus()); // a phone's keyboard would cover the results of a saved filter
   const count = (): string => order().length + (found()?.next ? "+" : "");
-  return { title: () => t.Filters, note: () => (found() ? count() : ""), tabs: searchTabs("filter"), tabsOnPhone: true, field: form, rows, order };
+  return { title: () => savedName(trimmed()) ?? t.Filters, note: () => (found() ? count() : ""), tabs: searchTabs("filter"), tabsOnPhone: true, field: form, rows, order };
 }

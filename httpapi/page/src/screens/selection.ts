@@ -65,7 +65,7 @@ type Action = (todos: Entry[]) => void;
 
 /** ask returns an action that opens a dialog of palette.ts. */
 export const ask =
-  (name: "reschedule" | "rescheduleByKeys" | "chooseList" | "chooseAssignee" | "chooseSection"): Action =>
+  (name: "reschedule" | "rescheduleByKeys" | "chooseList" | "chooseAssignee" | "chooseSection" | "chooseTag"): Action =>
   (todos) =>
     void import("./palette.ts").then((m) => m[name](todos), toast);
 
@@ -99,6 +99,7 @@ export function selectionBar(): HTMLElement {
     "div",
     { class: "selection", role: "group", "aria-label": t.select, hidden: () => !isSelecting() },
     h("span", { role: "status" }, () => t.selected(selected().length)),
+    button("tag", t.tags, ask("chooseTag")),
     h(
       "div",
       {},

@@ -1,16 +1,17 @@
-// The actions on several to-dos that are loaded on demand: assigning, choosing a section, and moving up and down.
+// The actions on several to-dos that are loaded on demand: assigning, tagging, choosing a section, and moving up and down.
 
 import { t } from "../base/messages.ts";
 import type { Entry } from "../base/types.ts";
-import { type EntryEdit, editEntries, positionOf } from "../data/changes.ts";
+import { type EntryEdit, editEntries, entries, positionOf } from "../data/changes.ts";
 import { openIn } from "../data/listed.ts";
 import { displayName } from "../data/names.ts";
 import { writersOf } from "../data/people.ts";
-import { endSelection, setFields, titleOrCount } from "../ui/actions.ts";
+import { exceedsLimits, tagsIn, withTags } from "../data/tags.ts";
+import { actual, endSelection, setFields, titleOrCount } from "../ui/actions.ts";
 import { sectionNames } from "../ui/section_edits.ts";
 import { isShared } from "../ui/sharing.ts";
 import { toast } from "../ui/toast.ts";
-import { commandDialog } from "./palette.ts";
+import { type Command, commandDialog } from "./palette.ts";
 
 const words = TEXTS("selection");
 
@@ -46,6 +47,36 @@ export function chooseSection(todos: Entry[]): void {
   const choices = [...names.map((name) => [name, name]), ["", words.noSection]];
   if (names.length) choose(words.section, tops, "section", choices);
   else toast(tops.length ? words.noSections : words.onlySubtasks);
+}
+
+/** addTags gives tags to the to-dos that lack them, in one change. */
+function addTags(rows: Entry[], added: string[]): void {
+  const tagged = rows.map(actual).map((e) => ({ e, tags: withTags(e.tags ?? [], added) }));
+  const changed = tagged.filter(({ e, tags }) => tags.length > (e.tags?.length ?? 0));
+  if (changed.some(({ tags }) => exceedsLimits(tags))) {
+    toast(TEXTS("details").tagsTooLong);
+    return;
+  }
+
+  const edits = changed.map(({ e, tags }): EntryEdit => [e, { set: { tags } }]);
+  editEntries(edits, t.changedField.tags(titleOrCount(changed.map(({ e }) => e))));
+  endSelection();
+}
+
+/** chooseTag offers the tags of the loaded to-dos, and a typed one. */
+export function chooseTag(todos: Entry[]): void {
+  const known = [...new Set(entries().flatMap((e) => e.tags ?? []))].sort((a, b) => a.localeCompare(b));
+  const knownSpelling = (typed: string): string | undefined =>
+    known.includes(typed) ? typed : known.find((tag) => tag.toLowerCase() === typed.toLowerCase());
+  const typedCommand = (text: string): Command | undefined => {
+    const tags = tagsIn(text).map((tag) => knownSpelling(tag) ?? tag);
+    if (tags.length === 0 || knownSpelling(text)) return undefined;
+    const label = tags.map((tag) => `#${tag}`).join(" ");
+    const isKnown = tags.every((tag) => known.includes(tag));
+    return { text: isKnown ? label : words.newTag(label), run: () => addTags(todos, tags) };
+  };
+  const commands = known.map((tag) => ({ text: tag, run: () => addTags(todos, [tag]) }));
+  commandDialog(words.addTag, commands, typedCommand, words.noTags);
 }
 
 /** moveAllBy moves to-dos up or down among their siblings, in one change. The neighbour of each run jumps over it. */

@@ -1,13 +1,14 @@
 // The form that adds a target for reminders.
 
 import type { Problem } from "../base/types.ts";
-import { h, signal } from "../base/view.ts";
+import { effect, h, signal, untrack } from "../base/view.ts";
 import { newKey } from "../data/client.ts";
 import { preferences } from "../data/preferences.ts";
 import { problemText } from "../data/problems.ts";
 import { renderKeyed } from "../ui/screen.ts";
 import { choice, labelled, send, submitTo, task } from "./controls.ts";
 import { setMessageLanguage } from "./message_language.ts";
+import type { Target } from "./reminders.ts";
 
 const text = TEXTS("reminders");
 
@@ -64,20 +65,48 @@ function targetOf(kind: Kind, form: HTMLFormElement): { kind: Kind; address: str
   return { kind, address: value("address"), secret: secret || undefined };
 }
 
-/** targetForm returns the form. onAdded is called with the ID of each stored target. A first target gets notices. */
-export function targetForm(onAdded: (id: string) => Promise<unknown>, isFirst: () => boolean): HTMLElement {
+/** removeTarget deletes a target. It may be gone already. */
+async function removeTarget(id: string): Promise<void> {
+  await send("DELETE", `/v1/reminders/targets/${id}`).catch((error: Partial<Problem>) => {
+    if (error?.status !== 404) throw error;
+  });
+}
+
+/**
+ * targetForm returns the form. It keeps its fields until the test arrives, and sending it again replaces the target that it has
+ * made. onAdded is called with the ID of each stored target. A first target gets notices.
+ */
+export function targetForm(
+  onAdded: (id: string) => Promise<unknown>,
+  targets: () => Target[] | undefined,
+): HTMLElement {
   const [kind, added, secret] = [signal<Kind>("ntfy"), signal(0), signal("")];
+  const untestedId = signal("");
+  const untested = (): Target | undefined => targets()?.find(({ id }) => id === untestedId());
+  effect(() => {
+    const target = untested();
+    if (!target?.last_tried || target.last_error) return;
+    untestedId.set("");
+    added.set(untrack(added) + 1);
+  });
+
   const job = task((error) =>
     (error as Problem | undefined)?.code === "invalid" ? text.invalid[kind()] : problemText(error),
   );
   const add = async () => {
     secret.set("");
     if (!preferences().language) await setMessageLanguage(LANGUAGE); // before the target, for its test message
-    const target = { ...targetOf(kind(), form), ...(isFirst() && { notices: true }) };
+    const replacedId = untestedId();
+    const notices = targets()?.length === 0 || untested()?.notices;
+    const target = { ...targetOf(kind(), form), ...(notices && { notices }) };
     const made = await send<{ id: string; secret?: string }>("POST", "/v1/reminders/targets", target);
     secret.set(made.secret ?? "");
-    added.set(added() + 1);
-    await onAdded(made.id);
+    untestedId.set(made.id);
+    try {
+      if (replacedId) await removeTarget(replacedId);
+    } finally {
+      await onAdded(made.id);
+    }
   };
   const fields = h("div", { class: "stack" });
   renderKeyed(
@@ -85,7 +114,10 @@ export function targetForm(onAdded: (id: string) => Promise<unknown>, isFirst: (
     () => `${kind()} ${added()}`,
     () => fieldsOf(kind()),
   );
-  const kinds = choice("kind", Object.entries(text.kinds), kind(), (value) => kind.set(value as Kind));
+  const kinds = choice("kind", Object.entries(text.kinds), kind(), (value) => {
+    kind.set(value as Kind);
+    untestedId.set(""); // other fields mean another target
+  });
   const key = h(
     "p",
     { class: "note", role: "status", hidden: () => !secret() },
@@ -101,5 +133,6 @@ export function targetForm(onAdded: (id: string) => Promise<unknown>, isFirst: (
     job.error,
   );
   form.append(h("button", { class: "button main" }, text.add));
+  form.append(h("small", { class: "replaces", hidden: () => !untested() }, text.replaces));
   return form;
 }

@@ -153,7 +153,8 @@ export function fieldsText(todos: Entry[], fields: Fields): string {
 export function setFields(rows: Entry[], fields: Fields): void {
   const todos = rows.map(actual);
   const says = fieldsText(todos, fields);
-  editEntries(todos.map((e) => [e, { set: fields.date === "" ? withoutDate(e) : fields }]), says, todos.some((e) => postpones(e, fields)) ? "occurrence" : undefined);
+  const isGone = todos.length === 1 && !findEntry(todos[0].list, todos[0].id); // it left while the user typed
+  editEntries(todos.map((e) => [e, { set: fields.date === "" ? withoutDate(e) : fields }]), says, todos.some((e) => postpones(e, fields)) ? "occurrence" : undefined, isGone ? { saw: todos } : {});
 }
 
 export function moveToList(todos: Entry[], to: string): void {

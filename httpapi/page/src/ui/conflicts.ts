@@ -44,7 +44,7 @@ function retry(c: Change): void {
 
 function prompt(c: Change, title: string, no: string, yes: string, ...lines: Child[]): HTMLElement {
   const discard = h("button", { class: "main", onclick: () => dequeue(c) }, no);
-  const insist = h("button", { onclick: () => retry(c) }, yes);
+  const insist = yes && h("button", { onclick: () => retry(c) }, yes);
   return h("section", { class: "conflict" }, h("h3", {}, title), ...lines, discard, insist);
 }
 
@@ -72,6 +72,8 @@ function clashPrompt(c: Change, edit: Edit): HTMLElement {
 
 function conflictPrompt(c: Change): HTMLElement {
   if (c.kind === "clash" && c.edits) return clashPrompt(c, c.edits[0]);
+  const hasExpired = c.kind === "lost" && c.saw?.some((e) => e.ttl && e.id === c.edits?.[0].id);
+  if (hasExpired) return prompt(c, TEXTS("conflicts").expired, t.letGo, "", line(c.says), typedText(c));
   if (c.kind === "lost") return prompt(c, t.deletedElsewhere, t.letGo, t.putBackChanged, line(c.says), typedText(c));
   if (c.kind === "backup") return prompt(c, t.restored, t.discard, t.retry, line(c.says), typedText(c));
   return prompt(c, t.failed, t.discard, t.retry, line(`${c.says}: ${c.stuck}`), typedText(c));

@@ -136,6 +136,10 @@ function readOffline(text: string, start: When): When | undefined {
 
 /** whyNot returns the sentence that refuses a text. */
 async function whyNot(text: string): Promise<string> {
+  if (/(^|\s)[1-5][:.]\d\d$/.test(text)) {
+    const { remarks } = await parseLine(`x ${text}`).catch(() => ({ remarks: undefined }));
+    if (remarks) return remarks.join(" "); // it says how to write an early hour
+  }
   const hasWeekday = t.repeats.days.some((name) => text.toLowerCase().startsWith(name.toLowerCase()));
   const date = hasWeekday && /\d/.test(text) ? await parse(text.replace(/^\S+/, ""), {}) : undefined;
   const isDate = date?.parts.some((part) => part.as === "date");
