@@ -126,11 +126,15 @@ func deleteProgramTokens(req *web.Request, _ *web.Nothing) (none web.Nothing, er
 // programOfPath returns the account that the path names. It fails unless that is a program's.
 func programOfPath(req *web.Request) (fsm.Person, error) {
 	account, err := personOfPath(req)
+	refusal, refused := errors.AsType[*problem.Error](err)
+	isMissing := refused && refusal.Reason == problem.Refusal(fsm.NoPerson).Reason
 	switch {
+	case isMissing || account.Role == fsm.Dismissed:
+		missing := problem.Refusal(fsm.NoPerson)
+		missing.Detail = "no program has that name: make its account with 'todod user add NAME --program'"
+		return account, missing
 	case err != nil:
 		return account, err
-	case account.Role == fsm.Dismissed:
-		return account, problem.Refusal(fsm.NoPerson)
 	case account.Role != fsm.Program:
 		return account, problem.New(api.CodeConflict,
 			"%s is a person, who makes tokens with 'todo token': for a program, run 'todod user add NAME --program'", account.Name)

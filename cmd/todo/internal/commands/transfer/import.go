@@ -48,7 +48,8 @@ The same file can be imported again, for example after a failure. That replaces 
 to-dos stay deleted. A ZIP of 'todo export' also adds the attached files that are missing. With --overwrite the file wins.
 --dry-run shows what would happen.
 
-The JSON of 'todo get --prefix' is imported as keys and values. It replaces existing values, and skips those with a lifetime.`,
+The JSON of 'todo get --prefix' is imported as keys and values. It replaces existing values, and skips those with a lifetime.
+For a flat JSON object, first run: jq '{values: map_values(tostring) | to_entries}' FILE`,
 		Example: "  todo import bob Todoist.csv --dry-run\n" +
 			"  todo import bob plan.xlsx --map 'Complete by=date'\n" +
 			"  todo import --all backup.zip\n" +
