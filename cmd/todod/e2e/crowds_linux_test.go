@@ -108,8 +108,10 @@ type crowdedNode struct {
 	session string
 }
 
+func withAdvisedMemory(n *node) { n.Env = []string{"GOMEMLIMIT=192MiB"} }
+
 func newCrowdedNode(t *testing.T) crowdedNode {
-	g := startGroup(t, 1, func(n *node) { n.Env = []string{"GOMEMLIMIT=192MiB"} })
+	g := startGroup(t, 1, withAdvisedMemory)
 	n := g.nodes[0]
 	for _, list := range []string{"long", "trashed"} {
 		for part := range 3 {
@@ -123,11 +125,16 @@ func newCrowdedNode(t *testing.T) crowdedNode {
 	for i := range 5 {
 		n.must(201, "PUT", fmt.Sprint("/v1/lists/large/values/k", i), strings.Repeat("\xff", 512<<10-i))
 	}
+	return crowdedNode{n, signUpAnn(g)}
+}
 
+// signUpAnn creates the first account, and returns its session.
+func signUpAnn(g *group) (session string) {
+	n := g.nodes[0]
 	p := &accounts{g, map[string]string{}, map[string]string{}}
 	code := p.code(n.must(200, "POST", "/v1/people", `{"name":"ann"}`))
 	welcome := n.must(200, "POST", "/v1/welcome", `{"code":"`+code+`","password":"`+testPassword+`"}`)
-	return crowdedNode{n, sessionCookie(welcome)}
+	return sessionCookie(welcome)
 }
 
 // fillForOtherCrowds stores what only otherCrowds need, and returns the path of a public link.
@@ -209,7 +216,7 @@ func (n crowdedNode) send(c *crowd) (statuses map[int]int) {
 }
 
 // peakMiB samples the memory of the node that the kernel cannot reclaim, until ctx ends.
-func (n crowdedNode) peakMiB(ctx context.Context) (peak int) {
+func (n *node) peakMiB(ctx context.Context) (peak int) {
 	for tick := time.Tick(5 * time.Millisecond); ; {
 		status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", n.PID()))
 		if _, rest, ok := strings.Cut(string(status), "RssAnon:"); ok {

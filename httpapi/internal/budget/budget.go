@@ -24,7 +24,7 @@ const (
 	Small = 64 << 10
 	// Large is the reservation for a body of 1 MiB or a page of 2 MiB, with their copies.
 	Large = 8 << 20
-	// Light is the largest reservation that ReserveLight keeps apart from the large ones.
+	// Light is the largest reservation that ReserveLight borrows.
 	Light = 2 << 20
 )
 
@@ -39,7 +39,7 @@ const (
 
 // Sizes are the parts of a Budget.
 type Sizes struct {
-	Work   int64 // bytes for reservations; light ones have half as much again
+	Work   int64 // bytes for reservations
 	Memory int64 // bytes that may be parked in memory
 	Disk   int64 // bytes that may be parked in files
 	Files  int   // number of those files
@@ -60,9 +60,9 @@ var ErrFull = errors.New("too many large requests are running")
 
 // Budget is the memory and the temporary files that large requests share. It is safe for concurrent use.
 type Budget struct {
-	sizes        Sizes
-	large, light *semaphore.Weighted
-	newFile      func() (*server.Spool, error)
+	sizes   Sizes
+	work    *semaphore.Weighted
+	newFile func() (*server.Spool, error)
 
 	mu       sync.Mutex
 	inMemory int64 // parked bytes
@@ -75,8 +75,7 @@ type Budget struct {
 func New(sizes Sizes, newFile func() (*server.Spool, error)) *Budget {
 	return &Budget{
 		sizes:   sizes,
-		large:   semaphore.NewWeighted(sizes.Work),
-		light:   semaphore.NewWeighted(sizes.Work / 2),
+		work:    semaphore.NewWeighted(sizes.Work),
 		newFile: newFile,
 		blocked: map[*Share]blockedCall{},
 	}
@@ -95,7 +94,7 @@ type Share struct {
 	budget *Budget
 	client Client
 
-	queue    *semaphore.Weighted // that the reservation came from; nil without one
+	source   interface{ Release(size int64) } // of the reservation; nil without one
 	reserved int64
 
 	data     []byte        // the parked bytes, unless they are in file
@@ -113,37 +112,44 @@ func (b *Budget) NewShare(client Client) *Share { return &Share{budget: b, clien
 // Reserve waits for size bytes, or for the whole budget if that is less. Requests get their turn in order of arrival.
 // It does nothing if the share has a reservation, and returns ErrFull if ctx ends first.
 func (s *Share) Reserve(ctx context.Context, size int64) error {
-	return s.reserveFrom(ctx, s.budget.large, min(size, s.budget.sizes.Work))
-}
-
-// ReserveLight is Reserve, but up to Light bytes do not wait behind large requests.
-func (s *Share) ReserveLight(ctx context.Context, size int64) error {
-	if size > Light {
-		return s.Reserve(ctx, size)
-	}
-	return s.reserveFrom(ctx, s.budget.light, size)
-}
-
-func (s *Share) reserveFrom(ctx context.Context, queue *semaphore.Weighted, size int64) error {
 	if s.HasReservation() {
 		return nil
 	}
-	if queue.Acquire(ctx, size) != nil {
+	size = min(size, s.budget.sizes.Work)
+	if s.budget.work.Acquire(ctx, size) != nil {
 		return ErrFull
 	}
-	s.queue = queue
+	s.source = s.budget.work
+	s.reserved = size
+	return nil
+}
+
+// Lender has memory outside the budget.
+type Lender interface {
+	// Borrow takes size bytes without waiting, and reports whether it could.
+	Borrow(size int64) bool
+	// Release gives them back.
+	Release(size int64)
+}
+
+// ReserveLight is Reserve, but first tries to borrow up to Light bytes, so that it need not wait behind large requests.
+func (s *Share) ReserveLight(ctx context.Context, size int64, from Lender) error {
+	if s.HasReservation() || size > Light || !from.Borrow(size) {
+		return s.Reserve(ctx, size)
+	}
+	s.source = from
 	s.reserved = size
 	return nil
 }
 
 // HasReservation reports whether the share has a reservation. It is false for nil.
-func (s *Share) HasReservation() bool { return s != nil && s.queue != nil }
+func (s *Share) HasReservation() bool { return s != nil && s.source != nil }
 
 // Release ends the reservation, if there is one. s may be nil.
 func (s *Share) Release() {
 	if s.HasReservation() {
-		s.queue.Release(s.reserved)
-		s.queue = nil
+		s.source.Release(s.reserved)
+		s.source = nil
 	}
 }
 

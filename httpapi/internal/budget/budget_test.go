@@ -129,11 +129,20 @@ func TestLightReservationPassesLargeOnes(t *testing.T) {
 			t.Errorf("a second reservation of the same request gave %v, want it to do nothing", err)
 		}
 
-		if err := b.NewShare(nil).ReserveLight(ctx, Light); err != nil {
+		from := &lender{free: Light + 1}
+		if err := b.NewShare(nil).ReserveLight(ctx, Light+1, from); !errors.Is(err, ErrFull) {
+			t.Errorf("a second large request got %v, want ErrFull", err)
+		}
+		light := b.NewShare(nil)
+		if err := light.ReserveLight(ctx, Light, from); err != nil {
 			t.Errorf("a light request got %v", err)
 		}
-		if err := b.NewShare(nil).ReserveLight(ctx, Light+1); !errors.Is(err, ErrFull) {
-			t.Errorf("a second large request got %v, want ErrFull", err)
+		if err := b.NewShare(nil).ReserveLight(ctx, Light, from); !errors.Is(err, ErrFull) {
+			t.Errorf("a light request that could not borrow got %v, want ErrFull", err)
+		}
+		light.Close()
+		if from.free != Light+1 {
+			t.Errorf("the lender has %d bytes, want all of them back", from.free)
 		}
 
 		holder.Close()
@@ -142,6 +151,18 @@ func TestLightReservationPassesLargeOnes(t *testing.T) {
 		}
 	})
 }
+
+type lender struct{ free int64 }
+
+func (l *lender) Borrow(size int64) bool {
+	if size > l.free {
+		return false
+	}
+	l.free -= size
+	return true
+}
+
+func (l *lender) Release(size int64) { l.free += size }
 
 func TestAnswersWaitInMemoryAndThenInBoundedFiles(t *testing.T) {
 	for name, sizes := range map[string]Sizes{

@@ -1,15 +1,15 @@
-// Package connlimit limits the client connections of an HTTP server, so that file descriptors are left for the files and the
-// other connections of the process.
+// Package connlimit limits the client connections of an HTTP server and the bytes of its requests in progress. That leaves
+// memory and file descriptors for the rest of the process.
 package connlimit
 
 import (
 	"container/list"
 	"context"
-	"crypto/tls"
 	"log/slog"
 	"net"
 	"net/http"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -17,33 +17,29 @@ import (
 )
 
 const (
-	// maxConnections bounds the memory that connections take, some 40 KiB for each event stream.
-	maxConnections = 10_000
-	// reserve is how many file descriptors are kept for files and peers. A node with peers has about 30 open. Unauthenticated
-	// callers may take 256 more, and so may clients that have sent nothing yet. A process with few descriptors reserves half of
-	// them.
-	reserve = 768
+	// grace is how long a client may take to begin or continue a request before its connection is closed to make room.
+	grace = 250 * time.Millisecond
+	// maxWait is how long a new connection waits for room. The next ones wait in the kernel meanwhile.
+	maxWait = 4 * grace
+	// retryEvery is the pause between two attempts to find that room.
+	retryEvery = time.Millisecond
+	// crowdedFor is how long the server counts as crowded after it was at its limit.
+	crowdedFor = time.Second
 	// logEvery is the minimum interval between warnings about the limit.
 	logEvery = time.Minute
 )
 
-// Default returns how many connections the limit of file descriptors allows.
-func Default() int {
-	var files syscall.Rlimit
-	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &files); err != nil {
-		return maxConnections
-	}
-	return int(min(maxConnections, files.Cur-min(files.Cur/2, reserve)))
-}
-
 // Limiter limits the connections of a server. At the limit, a new connection evicts the longest idle connection, or else the
-// longest silent event stream, whose client reconnects and resumes. Connections with any other request are never closed. If
-// nothing can be evicted, the new connection is closed. Unix socket connections are exempt, so an administrator can always
-// connect.
+// longest unfinished body of a stranger, or else the longest silent event stream, whose client reconnects and resumes.
+// If nothing can be evicted within maxWait, the new connection is closed. Unix socket connections are exempt, so an
+// administrator can always connect.
 type Limiter struct {
-	max         int
-	log         *slog.Logger
-	closedTotal *prometheus.CounterVec
+	Requests Requests
+
+	max          int
+	log          *slog.Logger
+	closedTotal  *prometheus.CounterVec
+	crowdedUntil atomic.Pointer[time.Time] // nil until the limit is first reached
 
 	mu       sync.Mutex
 	open     map[net.Conn]*connection
@@ -56,15 +52,18 @@ type connection struct {
 	net.Conn
 	queue   *list.List // idle, streams, or nil while it has another request
 	element *list.Element
+	since   time.Time // when it joined the queue
 }
 
-// New returns a Limiter for max connections, with metrics.
-func New(max int, reg prometheus.Registerer, log *slog.Logger) *Limiter {
-	l := &Limiter{max: max, log: log, open: map[net.Conn]*connection{}, closedTotal: prometheus.NewCounterVec(prometheus.CounterOpts{
+// New returns a Limiter with metrics.
+func New(sizes Sizes, reg prometheus.Registerer, log *slog.Logger) *Limiter {
+	l := &Limiter{max: sizes.Connections, log: log, open: map[net.Conn]*connection{}}
+	l.Requests.max = sizes.RequestBytes
+	l.closedTotal = prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "todod_http_connections_closed_total",
 		Help: "Client connections closed because of todod_http_connections_max: idle ones, event streams, and new ones that found no room.",
 	},
-		[]string{"kind"})}
+		[]string{"kind"})
 	for _, kind := range []string{"idle", "stream", "new"} {
 		l.closedTotal.WithLabelValues(kind) // exports the series with the value 0
 	}
@@ -78,7 +77,7 @@ func New(max int, reg prometheus.Registerer, log *slog.Logger) *Limiter {
 			Name: "todod_http_connections_max",
 			Help: "The most connections that clients may open.",
 		},
-			func() float64 { return float64(max) }))
+			func() float64 { return float64(l.max) }))
 	return l
 }
 
@@ -92,48 +91,99 @@ func (l *Limiter) Watch(s *http.Server) {
 	s.ConnState = l.onStateChange
 }
 
-// Sent records that the event stream of a request has just sent an event. It ignores HTTP/2 connections, which carry other
+// IsCrowded reports whether the server has just been at its limit. Answers should then close their connections, because
+// the eviction of an idle connection can cross its client's next request.
+func (l *Limiter) IsCrowded(now time.Time) bool {
+	until := l.crowdedUntil.Load()
+	return until != nil && now.Before(*until)
+}
+
+// MaxConnections returns the limit.
+func (l *Limiter) MaxConnections() int { return l.max }
+
+// Sent records that the event stream of a request has just sent an event.
+func (l *Limiter) Sent(r *http.Request) { l.enqueue(r, &l.streams) }
+
+// Dismiss lets the connection of a request be evicted as if it were idle. Call it when the last answer has been sent.
+func (l *Limiter) Dismiss(r *http.Request) { l.enqueue(r, &l.idle) }
+
+// enqueue puts the connection of a request at the end of a queue. It ignores HTTP/2 connections, which carry other
 // requests too and must not be evicted.
-func (l *Limiter) Sent(r *http.Request) {
+func (l *Limiter) enqueue(r *http.Request, to *list.List) {
 	if r.ProtoMajor > 1 {
 		return
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if conn, ok := r.Context().Value(contextKey{}).(net.Conn); ok {
-		l.open[conn].moveTo(&l.streams)
+		l.open[conn].moveTo(to)
 	}
 }
 
 // onStateChange is the server's ConnState hook. It admits or closes a new connection, and keeps track of which open
 // connections are idle and so may be evicted.
-// l.open lacks exempt and evicted connections, and moveTo does nothing for the resulting nil.
 func (l *Limiter) onStateChange(conn net.Conn, state http.ConnState) {
+	if state == http.StateNew {
+		l.admit(conn)
+		return
+	}
+
+	meter, _ := socketOf(conn).(*meteredConn)
+	meter.expectHeader(state == http.StateIdle)
+
 	l.mu.Lock()
 	defer l.mu.Unlock()
-
+	c := l.open[conn] // nil for an exempt or evicted connection
 	switch state {
-	case http.StateNew:
-		if conn.LocalAddr().Network() == "unix" { // exempt, so that an administrator can always connect
-			return
-		}
-		if len(l.open) < l.max || l.makeRoom() {
-			c := &connection{Conn: conn}
-			l.open[conn] = c
-			c.moveTo(&l.idle)
-			return
-		}
-
-		l.closedTotal.WithLabelValues("new").Inc()
-		conn.Close()
 	case http.StateActive: // in no queue, so it cannot be evicted
-		l.open[conn].moveTo(nil)
+		c.moveTo(nil)
 	case http.StateIdle:
-		l.open[conn].moveTo(&l.idle)
+		c.moveTo(&l.idle)
 	case http.StateClosed, http.StateHijacked:
-		l.open[conn].moveTo(nil)
+		c.moveTo(nil)
 		delete(l.open, conn)
 	}
+}
+
+// admit waits until there is room for a new connection, or closes it. The server accepts no other connection meanwhile.
+func (l *Limiter) admit(conn net.Conn) {
+	if conn.LocalAddr().Network() == "unix" { // exempt, so that an administrator can always connect
+		return
+	}
+	startMeter(conn, &l.Requests)
+
+	deadline := time.Now().Add(maxWait)
+	for !l.add(conn) {
+		isLate := time.Now().After(deadline)
+		if l.makeRoom(isLate) {
+			continue
+		}
+		if isLate {
+			l.closedTotal.WithLabelValues("new").Inc()
+			socketOf(conn).Close()
+			return
+		}
+		time.Sleep(retryEvery)
+	}
+}
+
+// add counts a new connection, unless the server is at its limit.
+func (l *Limiter) add(conn net.Conn) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if len(l.open) < l.max {
+		c := &connection{Conn: conn}
+		l.open[conn] = c
+		c.moveTo(&l.idle)
+		return true
+	}
+
+	l.crowdedUntil.Store(new(time.Now().Add(crowdedFor)))
+	if time.Since(l.warnedAt) > logEvery {
+		l.warnedAt = time.Now()
+		l.log.Warn("too many client connections: closing idle ones", "max", l.max)
+	}
+	return false
 }
 
 // moveTo puts a connection at the end of an eviction queue, or in none for nil. It ignores a closed connection.
@@ -147,41 +197,71 @@ func (c *connection) moveTo(to *list.List) {
 	c.queue = to
 	if to != nil {
 		c.element = to.PushBack(c)
+		c.since = time.Now()
 	}
 }
 
-// makeRoom closes the longest idle connection on which no request waits, or else the longest silent event stream.
-// It reports whether it closed one. The caller holds mu.
-func (l *Limiter) makeRoom() bool {
-	if time.Since(l.warnedAt) > logEvery {
-		l.warnedAt = time.Now()
-		l.log.Warn("too many client connections: closing idle ones", "max", l.max)
-	}
-	for e := l.idle.Front(); e != nil; e = e.Next() {
-		if c := e.Value.(*connection); !hasUnread(c.Conn) {
-			l.close(c, "idle")
-			return true
-		}
-	}
-	if e := l.streams.Front(); e != nil {
-		l.close(e.Value.(*connection), "stream")
+// makeRoom closes a connection, and reports whether its room is free. It spares event streams while another connection will
+// soon give way, unless the new connection is late.
+func (l *Limiter) makeRoom(isLate bool) bool {
+	victim, hasIdle := l.takeIdle()
+	if victim != nil {
+		l.close(victim, "idle")
 		return true
 	}
-	return false
+	hasStranger := l.Requests.dropStranger()
+	if (hasIdle || hasStranger) && !isLate {
+		return false
+	}
+
+	victim = l.takeStream()
+	if victim != nil {
+		l.close(victim, "stream")
+	}
+	return victim != nil
+}
+
+// takeIdle removes the longest idle connection that is past its grace, and on which no request waits. Without one,
+// hasIdle reports whether there are other idle connections.
+func (l *Limiter) takeIdle() (victim *connection, hasIdle bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for e := l.idle.Front(); e != nil; e = e.Next() {
+		c := e.Value.(*connection)
+		if time.Since(c.since) < grace {
+			break
+		}
+		if !hasUnread(socketOf(c.Conn)) {
+			return l.remove(c), true
+		}
+	}
+	return nil, l.idle.Len() > 0
+}
+
+// takeStream removes the longest silent event stream. It returns nil if there is none.
+func (l *Limiter) takeStream() *connection {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if e := l.streams.Front(); e != nil {
+		return l.remove(e.Value.(*connection))
+	}
+	return nil
+}
+
+// remove stops counting a connection, and returns it. The caller holds mu.
+func (l *Limiter) remove(c *connection) *connection {
+	c.moveTo(nil)
+	delete(l.open, c.Conn)
+	return c
 }
 
 func (l *Limiter) close(c *connection, kind string) {
 	l.closedTotal.WithLabelValues(kind).Inc()
-	c.moveTo(nil)
-	delete(l.open, c.Conn)
-	c.Close()
+	socketOf(c.Conn).Close()
 }
 
 // hasUnread reports whether a request has arrived that the server did not read yet.
 func hasUnread(conn net.Conn) bool {
-	if secure, ok := conn.(*tls.Conn); ok {
-		conn = secure.NetConn()
-	}
 	socket, ok := conn.(syscall.Conn)
 	if !ok {
 		return false

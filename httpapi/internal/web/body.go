@@ -15,6 +15,9 @@ import (
 // ErrTooLarge refuses a body of more than MaxBody bytes.
 var ErrTooLarge = problem.New(api.CodeTooLarge, "the body must be at most 1 MiB long")
 
+// errSlowBody refuses a body that has missed its deadline.
+var errSlowBody = problem.New(api.CodeOverloaded, "the body arrived too slowly: try again, or send fewer requests at once")
+
 // ReadBody reads the whole body into buf, which may have its first bytes already. For a large body, it also reserves
 // the memory of a large request.
 func (req *Request) ReadBody(buf *bytes.Buffer) error {
@@ -45,6 +48,7 @@ func (req *Request) ReadXML(buf *bytes.Buffer) error {
 
 // readBody reads the whole body into buf. reservation returns the memory that a large body of a size needs.
 func (req *Request) readBody(buf *bytes.Buffer, reservation func(size int64) int64) error {
+	defer req.body.endWait()           // the reads may stop before the end of the stream
 	declared := req.HTTP.ContentLength // -1 if it is unknown
 	if declared > int64(req.maxBody()) {
 		return req.tooLarge()
@@ -54,7 +58,7 @@ func (req *Request) readBody(buf *bytes.Buffer, reservation func(size int64) int
 	if declared > budget.Small {
 		headSize = largeBodyHead
 	}
-	req.bodyHead = io.LimitedReader{R: req.HTTP.Body, N: int64(headSize - buf.Len())}
+	req.bodyHead = io.LimitedReader{R: &req.body, N: int64(headSize - buf.Len())}
 	if _, err := buf.ReadFrom(&req.bodyHead); err != nil {
 		return req.explainBodyError(err)
 	}
@@ -85,12 +89,13 @@ func (req *Request) receive(head []byte) (size int64, err error) {
 	}
 	ctx, cancel := req.TimeoutContext()
 	defer cancel()
-	size, err = req.ownShare().Receive(ctx, head, req.HTTP.Body, maxSize)
+	size, err = req.ownShare().Receive(ctx, head, &req.body, maxSize)
+	req.body.endWait()
 
 	_, fileFailed := errors.AsType[*nodeerr.Error](err)
 	switch {
 	case errors.Is(err, budget.ErrFull) || fileFailed:
-		_, _ = io.CopyN(io.Discard, req.HTTP.Body, maxSize) // some clients read the answer only after sending everything
+		_, _ = io.CopyN(io.Discard, &req.body, maxSize) // some clients read the answer only after sending everything
 		return 0, errNoMemory
 	case errors.Is(err, budget.ErrEvicted):
 		req.Abort = true
@@ -98,15 +103,19 @@ func (req *Request) receive(head []byte) (size int64, err error) {
 	case err != nil:
 		return 0, req.explainBodyError(err)
 	case size > MaxBody:
-		return 0, ErrTooLarge
+		return 0, req.tooLarge()
 	}
 	return size, nil
 }
 
 // explainBodyError returns the refusal of a body that did not arrive.
 func (req *Request) explainBodyError(err error) error {
+	if req.hold.Evicted() {
+		return errCrowded
+	}
 	if errors.Is(err, os.ErrDeadlineExceeded) {
-		return problem.New(api.CodeInvalid, "body must arrive within %d seconds", int(req.Server.Cfg.BodyTimeout.Seconds()))
+		req.DrainAfterAnswer = !req.hold.IsStranger
+		return errSlowBody
 	}
 	return problem.New(api.CodeInvalid, "body is incomplete: send it again")
 }
@@ -121,8 +130,8 @@ func (req *Request) maxBody() int {
 
 // tooLarge returns the refusal of a body that exceeds maxBody.
 func (req *Request) tooLarge() error {
+	req.DrainAfterAnswer = true
 	if req.requiredRight == Anyone {
-		req.DrainAfterAnswer = true
 		return problem.New(api.CodeTooLarge, "the body must be at most 64 KiB long on a route that needs no sign-in")
 	}
 	return ErrTooLarge

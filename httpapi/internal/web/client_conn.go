@@ -23,7 +23,10 @@ func rememberConns(hs *http.Server) {
 	}
 }
 
-// clientConn implements budget.Client.
+// longAgo is a deadline that ends a read or a write at once.
+var longAgo = time.Unix(1, 0)
+
+// clientConn implements budget.Client and connlimit.Client.
 type clientConn struct{ req *Request }
 
 // conn returns the connection, or nil if the request did not come through HTTPServer.
@@ -34,14 +37,15 @@ func (c clientConn) conn() net.Conn {
 
 func (c clientConn) LastSent() (time.Duration, bool) { return lastSent(c.conn()) }
 
+func (c clientConn) StopReading() { _ = c.req.Control().SetReadDeadline(longAgo) }
+
 func (c clientConn) Interrupt() {
-	past := time.Unix(1, 0)
-	_ = c.req.Control().SetReadDeadline(past)
-	_ = c.req.Control().SetWriteDeadline(past)
+	c.StopReading()
+	_ = c.req.Control().SetWriteDeadline(longAgo)
 }
 
 func (c clientConn) Disconnect() {
 	if conn := c.conn(); conn != nil {
-		conn.Close()
+		go conn.Close() // it waits for a running read or write
 	}
 }

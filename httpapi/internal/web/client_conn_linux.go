@@ -2,6 +2,7 @@ package web
 
 import (
 	"net"
+	"syscall"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -11,7 +12,7 @@ import (
 // It is unknown if nothing waits in the socket. Then flow control of HTTP/2 holds the answer back, and the data that was
 // sent belongs to other requests.
 func lastSent(conn net.Conn) (ago time.Duration, known bool) {
-	socket, ok := conn.(*net.TCPConn)
+	socket, ok := conn.(syscall.Conn)
 	if !ok {
 		return 0, false
 	}

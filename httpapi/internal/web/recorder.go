@@ -3,7 +3,6 @@ package web
 import (
 	"context"
 	"net/http"
-	"time"
 
 	"todod/fsm"
 )
@@ -11,11 +10,12 @@ import (
 // recorder writes a response. It remembers the status for the metrics, and cuts off a slow client whose view is overdue.
 type recorder struct {
 	http.ResponseWriter
-	status  int
-	written int
-	view    *fsm.View // the view that the response is read from, if any
-	aborted bool      // the response is incomplete, so the connection must close
-	private bool      // the response is for one person, so no cache may store it
+	status   int
+	written  int
+	view     *fsm.View // the view that the response is read from, if any
+	aborted  bool      // the response is incomplete, so the connection must close
+	stranger *Request  // set if its caller is a stranger, who gives way when a write stalls
+	private  bool      // the response is for one person, so no cache may store it
 }
 
 // httpBufferBytes is how much of a response net/http takes without writing to the connection.
@@ -40,6 +40,11 @@ func (w *recorder) WriteHeader(status int) {
 func (w *recorder) Write(b []byte) (int, error) {
 	w.begin(http.StatusOK)
 	w.written += len(b)
+	if w.written > httpBufferBytes && w.stranger != nil {
+		requests := w.stranger.Server.Requests
+		requests.AwaitReader(&w.stranger.hold)
+		defer requests.EndWait(&w.stranger.hold)
+	}
 	if w.written > httpBufferBytes && w.view != nil {
 		if overdue := w.view.Overdue(); overdue != nil {
 			return w.writeUntil(overdue, b)
@@ -55,7 +60,7 @@ func (w *recorder) writeUntil(ctx context.Context, b []byte) (n int, err error) 
 		interrupted := make(chan struct{})
 		stop := context.AfterFunc(ctx, func() {
 			defer close(interrupted)
-			_ = http.NewResponseController(w.ResponseWriter).SetWriteDeadline(time.Unix(1, 0))
+			_ = http.NewResponseController(w.ResponseWriter).SetWriteDeadline(longAgo)
 		})
 		n, err = w.ResponseWriter.Write(b)
 		if stop() { // the write has returned without being interrupted

@@ -106,7 +106,8 @@ func (req *Request) reserveForOps(ctx context.Context) error {
 	// A write that began at the end of its time would end with an unknown outcome, so leave it half of the time.
 	ctx, cancel := context.WithTimeout(ctx, req.timeLimit()/2)
 	defer cancel()
-	if req.ownShare().ReserveLight(ctx, min(req.touchedBytes*copiesOfJSON, budget.Large)) != nil {
+	size := min(req.touchedBytes*copiesOfJSON, budget.Large)
+	if req.ownShare().ReserveLight(ctx, size, req.Server.Requests) != nil {
 		return errNoMemory
 	}
 	return nil

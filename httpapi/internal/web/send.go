@@ -144,6 +144,10 @@ func (req *Request) endShare() {
 
 // SendStatus answers without a body.
 func (req *Request) SendStatus(status int) error {
+	mayHaveBody := status == http.StatusOK || status == http.StatusCreated
+	if mayHaveBody && req.HTTP.Method != http.MethodHead { // without a length, a flush would begin a chunked body
+		req.W.Header()["Content-Length"] = noLength
+	}
 	req.W.WriteHeader(status)
 	return nil
 }

@@ -11,7 +11,7 @@ import (
 // body is read, because parsing may take many times the body's size. The replica still decides what the caller may do.
 func (req *Request) refuseStranger() error {
 	isCheckedElsewhere := req.requiredRight == Anyone || req.requiredRight >= Person // Authorize checks the latter
-	if req.HTTP.ContentLength == 0 || isCheckedElsewhere || req.Server.callers.has(req.Principal) {
+	if req.HTTP.ContentLength == 0 || isCheckedElsewhere || !req.hold.IsStranger {
 		return nil
 	}
 
@@ -26,7 +26,23 @@ func (req *Request) refuseStranger() error {
 	}
 	view.Close()
 	req.Server.callers.add(req.Principal)
+	req.Server.Requests.Trust(&req.hold)
 	return nil
+}
+
+// isStranger reports whether this replica has accounts and does not know the caller. It does not wait for the leader.
+func (req *Request) isStranger() bool {
+	req.identify(server.Stale)
+	if req.Server.callers.has(req.Principal) {
+		return false
+	}
+	view, err := req.Server.Node.Read(req.HTTP.Context(), server.ReadOptions{Level: server.Stale, Principal: req.Principal})
+	if err != nil {
+		return true
+	}
+	view.Close()
+	req.Server.callers.add(req.Principal)
+	return false
 }
 
 // recentCallers remembers for up to callerMemory which principals were signed in. It saves a busy client a view for

@@ -33,7 +33,7 @@ func boundHeap() {
 	if os.Getenv("GOMEMLIMIT") != "" {
 		return
 	}
-	containerCap := containerMemory(os.DirFS("/")) / 4 * 3
+	containerCap := containerHeap(os.DirFS("/"))
 	currentLimit := min(heapBound, containerCap)
 	debug.SetMemoryLimit(currentLimit)
 	go func() {
@@ -45,6 +45,17 @@ func boundHeap() {
 		}
 	}()
 }
+
+// memoryLimit returns the limit in bytes that GOMEMLIMIT or else the container sets. It is huge if there is none.
+func memoryLimit(root fs.FS) int64 {
+	if os.Getenv("GOMEMLIMIT") != "" {
+		return debug.SetMemoryLimit(-1) // -1 only reads the limit
+	}
+	return containerHeap(root)
+}
+
+// containerHeap returns the part of the container's memory that Go may use, in bytes.
+func containerHeap(root fs.FS) int64 { return containerMemory(root) / 4 * 3 }
 
 // containerMemory returns the lowest memory limit, in bytes, of the process's cgroup (v2) and its ancestors.
 // It returns math.MaxInt64 if it finds no limit.

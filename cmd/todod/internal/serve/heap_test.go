@@ -37,3 +37,18 @@ func TestHeapLimit(t *testing.T) {
 		t.Errorf("this process uses %d bytes", u)
 	}
 }
+
+// The limit that a node sets by itself outside a container must not lower its connections.
+func TestMemoryLimitComesFromTheContainer(t *testing.T) {
+	t.Setenv("GOMEMLIMIT", "")
+	container := fstest.MapFS{
+		"proc/self/cgroup":         {Data: []byte("0::/\n")},
+		"sys/fs/cgroup/memory.max": {Data: []byte("268435456\n")},
+	}
+	if got := memoryLimit(container); got != 192<<20 {
+		t.Errorf("a container of 256 MiB gives %d bytes, want 192 MiB", got)
+	}
+	if got := memoryLimit(fstest.MapFS{}); got < 1<<40 {
+		t.Errorf("no container gives %d bytes, want no limit", got)
+	}
+}

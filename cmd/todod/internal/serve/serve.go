@@ -305,6 +305,7 @@ func newHTTPServer(node *server.Node, cfg server.Config, f *serveFlags, log *slo
 		TryMonitor:        node.TryMonitor,
 		Pin:               addresses.Pin,
 		Setup:             addresses.Choose,
+		MemoryLimit:       memoryLimit(os.DirFS("/")),
 		RequestTimeout:    cfg.RequestTimeout,
 	}).HTTPServer()
 }
