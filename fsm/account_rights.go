@@ -318,7 +318,7 @@ func (a *actor) authorizeList(listName string, needs todo.Right) (stored string,
 // Write, to every list that the rev changed. A share gives no right to an earlier rev. If the actor may read none of these
 // lists, the rev is reported as missing.
 func (a *actor) mayUndo(rev uint64) todo.Code {
-	items, _ := a.rows.change(rev)
+	items := a.rows.changedPlaces(rev)
 	code := todo.OK
 	readsAny := false
 	for i := range items {

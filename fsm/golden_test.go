@@ -227,7 +227,7 @@ var goldenSteps = []func(n *node){
 	goldenZones, goldenImports, goldenComments, goldenPayers, goldenImportedFiles, goldenMentions, goldenReservations,
 	goldenDefaultReminders, goldenMovedReminders, goldenRedoneMoves, goldenKeys, goldenMissingTodos, goldenLinkedSweep,
 	goldenAnchors, goldenReplayedReminder, goldenIdleToken, goldenAuditedMembers, goldenFullHistory, goldenLifetimes,
-	goldenSkippedRevs, goldenBriefRecords,
+	goldenSkippedRevs, goldenBriefRecords, goldenPurgingDelete,
 }
 
 // goldenHistory applies a command of every type and version that this release proposes.

@@ -42,7 +42,7 @@ func markCommand() *machine.Command { return &machine.Command{Type: machine.Type
 
 // sweepCommand returns the command for one step of background cleanup, limited to a number of rows.
 func sweepCommand(rows uint64) *machine.Command {
-	return &machine.Command{Type: TypeSweep, Version: 1, Payload: Sweep{rows}.Encode()}
+	return &machine.Command{Type: TypeSweep, Version: 1, Payload: Sweep{Rows: rows}.Encode()}
 }
 
 // purgeCommand returns the command that deletes expired trash and history, limited to a number of rows.

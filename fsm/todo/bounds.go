@@ -1,12 +1,16 @@
 package todo
 
+import "todod/fsm/internal/rule"
+
 // The bounds of one command, from version 2. They decide results, so the way of counting is part of that version.
 //
-// A single operation is about one to-do with its subtasks, at most MaxBatch in all. Its bytes are not bounded, because every
-// stored to-do must stay movable and deletable. The same holds for its undo.
+// A single operation is about one to-do with its subtasks, at most MaxBatch in all. Only tree_bound.go bounds its bytes, and those
+// of its undo.
 const (
 	// MaxBatchBytes limits the sum of Entry.Size over the changes of a batch. Any request body of 1 MiB fits.
 	MaxBatchBytes = 2 << 20
+	// maxUndoBytes limits the same for the undo of a batch. A moved to-do is in two lists.
+	maxUndoBytes = 2 * MaxBatchBytes
 	// maxReadBytes limits what a batch reads to decide. A row counts with its size.
 	maxReadBytes = 32 << 20
 	// rowBytes is the size of a row without its texts, and idBytes the cost of visiting a subtask.
@@ -39,25 +43,46 @@ type cost struct {
 	changedBytes int // bytes
 	exemptRows   int // rows in Txn.Entries that count as no to-do: originals of moved ones, and those shifted to make room
 	countedRows  int // how many of Txn.Entries were counted
+
+	treeBytes    int // see takeAlong
+	maxTreeBytes int // for the current operation
+}
+
+// isBatch reports whether all bounds apply to a command.
+func (tx *Txn) isBatch(cmd *Command) bool {
+	if tx.follows(rule.BoundedTrees) && cmd.isDeleteAndPurge() {
+		return false
+	}
+	return tx.Bounded && len(cmd.Ops) > 1
 }
 
 // CountRead adds to what the command has read. The View calls it with the size of each row that it decodes.
 func (tx *Txn) CountRead(bytes int) { tx.cost.readBytes += bytes }
 
+// ReadBytes returns the size of the rows that the command has decoded.
+func (tx *Txn) ReadBytes() int { return tx.cost.readBytes }
+
 // readTooMuch reports whether a batch is certain to be refused, so that its operation may stop early.
 func (tx *Txn) readTooMuch() bool { return tx.cost.isBatch && tx.cost.readBytes > maxReadBytes }
 
 // checkBounds adds the changes of the operation that just ran to the cost of its batch. item is the operation's result.
-// It returns TooMany or TooLarge once the batch exceeds a bound. A single operation is not bounded.
+// It returns TooMany or TooLarge once the batch exceeds a bound. A single operation can only get TreeTooLarge.
 func (tx *Txn) checkBounds(item *Item) Code {
 	used := &tx.cost
 	if !used.isBatch {
+		if tx.treeTooLarge() {
+			return TreeTooLarge
+		}
 		return OK
 	}
 
 	used.count(item) // adds the size of the item's entry to changedBytes
 	for i := range tx.sideEffects {
-		used.count(&tx.sideEffects[i])
+		effect := &tx.sideEffects[i]
+		countedAsDelete := effect.Kind == Purge && item.Kind == Delete
+		if !countedAsDelete {
+			used.count(effect)
+		}
 	}
 
 	// tx.Entries has the changed rows of the whole batch. Look at those that this operation added.
@@ -75,7 +100,7 @@ func (tx *Txn) checkBounds(item *Item) Code {
 	switch {
 	case len(tx.Entries)-used.exemptRows > MaxBatch, len(tx.Trash) > MaxBatch:
 		return TooMany
-	case used.changedBytes > MaxBatchBytes, tx.readTooMuch():
+	case used.changedBytes > MaxBatchBytes, tx.readTooMuch(), tx.treeTooLarge():
 		return TooLarge
 	}
 	return OK
@@ -95,14 +120,16 @@ func (c *cost) count(it *Item) {
 }
 
 // checkUndoBounds refuses the undo of a rev if it would change too many entries or bytes. The bounds are twice those of
-// a batch, because a moved to-do is in two lists. One to-do with its subtasks may have any number of bytes, so that the
-// move or deletion of any stored to-do can be undone.
+// a batch, because a moved to-do is in two lists. One to-do with its subtasks may be as large as in any
+// operation, so that its move or deletion can be undone.
 func (tx *Txn) checkUndoBounds(changes []netChange, rev uint64) Code {
 	switch {
 	case !tx.Bounded: // commands of version 1 have no bounds
 		return OK
 	case len(changes) > 2*MaxBatch:
 		return TooMany
+	case tx.undoTooLarge(changes):
+		return TreeTooLarge
 	}
 
 	size := 0
@@ -127,7 +154,7 @@ func (tx *Txn) checkUndoBounds(changes []netChange, rev uint64) Code {
 			oneTree = oneTree && sameRoot && len(rootByList) <= 2
 		}
 
-		if !oneTree && size > 2*MaxBatchBytes {
+		if !oneTree && size > maxUndoBytes {
 			return TooLarge
 		}
 	}

@@ -270,3 +270,22 @@ func (m *memory) checkCounts(t *testing.T) {
 		}
 	}
 }
+
+func (m *memory) RowSize(num, id uint64) int {
+	if e, ok := m.entries[entryKey{num, id}]; ok {
+		return e.Size()
+	}
+	if t, ok := m.trash[entryKey{num, id}]; ok {
+		return t.Entry.Size()
+	}
+	return 0
+}
+
+func (m *memory) ChangeSize(rev uint64) (size int) {
+	for _, item := range m.changes[rev] {
+		size += item.Entry.Size()
+	}
+	return size
+}
+
+func (m *memory) TrashedRoot(num, id uint64) uint64 { return m.trash[entryKey{num, id}].Root }

@@ -3,13 +3,16 @@ package todo
 // Most operations are refused if their to-do is missing. The exceptions are an operation that creates it, a Delete with
 // MissingOK, and a Check that expects no to-do.
 
-// checkMissing validates Op.Create and Op.MissingOK.
+// checkMissing validates Op.Create, Op.MissingOK and Op.Purge.
 func (op *Op) checkMissing() error {
 	if op.Create && (op.Kind != Patch || op.Key == "") {
 		return invalid("create", "belongs to a patch with a key")
 	}
 	if op.MissingOK && op.Kind != Delete {
 		return invalid("missing_ok", "belongs to a delete")
+	}
+	if op.Purge && op.Kind != Delete {
+		return invalid("purge", "belongs to a delete")
 	}
 	return nil
 }

@@ -74,7 +74,7 @@ func daysBetween(from, to string) int {
 // reopenSubtasks reopens the subtasks of a repeating to-do for its next occurrence, and moves their dates with it.
 // parent still has the old date. An open subtask with its own repeat keeps its dates.
 func (tx *Txn) reopenSubtasks(list *List, parent *Entry, next *Next, now int64, rev uint64) Code {
-	subtasks, _, code := tx.descendants(list.Num, parent.ID)
+	subtasks, code := tx.descendants(list.Num, parent.ID)
 	if code != OK || tx.exceedsBatch(len(subtasks)) {
 		return TooMany
 	}

@@ -177,7 +177,7 @@ func (tx *Txn) tracesSince(listNum, id, after uint64) iter.Seq[Trace] {
 // movedFrom returns the place from which a rev moved a to-do, or took it back by an undo. It returns false if the rev did
 // neither, or if its changes are gone.
 func (tx *Txn) movedFrom(to entryKey, rev uint64) (from entryKey, moved bool) {
-	if !tx.follows(rule.LateTicksCountOnce) {
+	if !tx.follows(rule.LateTicksCountOnce) || tx.changeTooLarge(rev) {
 		return from, false
 	}
 	listOf := func(name string) *List { return new(tx.list(tx.currentName(name))) }

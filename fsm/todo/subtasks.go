@@ -28,14 +28,14 @@ func (tx *Txn) checkParent(listNum uint64, e *Entry, parent uint64, existed bool
 
 	subtreeSize := 1
 	if existed {
-		subtasks, height, code := tx.descendants(listNum, e.ID)
+		subtaskIDs, height, code := tx.descendantIDs(listNum, e.ID)
 		if code != OK {
 			return code
 		}
 		if depth+height > MaxDepth {
 			return TooDeep
 		}
-		subtreeSize += len(subtasks)
+		subtreeSize += len(subtaskIDs)
 	}
 
 	// Count the other descendants of the new root. The counts are cached within a command, but a cached count may
@@ -80,9 +80,26 @@ func (tx *Txn) countDescendants(listNum, id, without uint64) int {
 	return count
 }
 
-// descendants returns all descendants of id, level by level, and the number of levels. The code is TooMany if they and the
-// entry itself are more than MaxBatch.
-func (tx *Txn) descendants(listNum, id uint64) (found []Entry, height int, code Code) {
+// descendants returns all descendants of id, level by level, for an operation that takes them along. The code is that of
+// descendantIDs, or TreeTooLarge.
+func (tx *Txn) descendants(listNum, id uint64) ([]Entry, Code) {
+	ids, _, code := tx.descendantIDs(listNum, id)
+	if code != OK {
+		return nil, code
+	}
+	if !tx.takeAlong(listNum, ids...) {
+		return nil, TreeTooLarge
+	}
+	found := make([]Entry, len(ids))
+	for i, id := range ids {
+		found[i], _ = tx.entry(listNum, id)
+	}
+	return found, OK
+}
+
+// descendantIDs returns the IDs of all descendants of id, level by level, and the number of levels. The code is TooMany if
+// they and the entry itself are more than MaxBatch.
+func (tx *Txn) descendantIDs(listNum, id uint64) (found []uint64, height int, code Code) {
 	for level := []uint64{id}; height < MaxDepth; height++ {
 		var next []uint64
 		for _, parent := range level {
@@ -98,9 +115,11 @@ func (tx *Txn) descendants(listNum, id uint64) (found []Entry, height int, code 
 			if tx.readTooMuch() { // the batch has used up its budget of bytes to read
 				return nil, 0, TooLarge
 			}
-			e, _ := tx.entry(listNum, id)
-			found = append(found, e)
+			if !tx.follows(rule.BoundedTrees) { // older batches count each row as read
+				tx.entry(listNum, id)
+			}
 		}
+		found = append(found, next...)
 		level = next
 	}
 	return found, height, OK
@@ -175,6 +194,9 @@ func (tx *Txn) adoptWaiting(list *List, parent *Entry, now int64, rev uint64) {
 	for _, id := range tx.view.Waiting(list.Num, uid) {
 		if tx.readTooMuch() {
 			return // the batch will be refused anyway
+		}
+		if !tx.takeAlongIfRoom(list.Num, id) {
+			continue
 		}
 		old, ok := tx.entry(list.Num, id)
 		// The stored index lacks this command's changes, so check that the entry still waits.

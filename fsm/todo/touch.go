@@ -23,7 +23,7 @@ func (tx *Txn) touchSubtasks(rev uint64) (touched []Item) {
 			continue
 		}
 
-		subtasks, _, _ := tx.descendants(parent.Num, parent.Entry.ID) // none if they are too many
+		subtasks, _ := tx.descendants(parent.Num, parent.Entry.ID) // none if they are too many or too large
 		for _, old := range subtasks {
 			followsParent := old.More.Get().Repeat == ""
 			if old.Rev != rev && followsParent && len(tx.Entries) < MaxBatch {

@@ -1,5 +1,11 @@
 package todo
 
+import (
+	"slices"
+
+	"todod/fsm/internal/rule"
+)
+
 // TrashKind records how an entry left its list. Kinds are stored: never renumber them.
 type TrashKind uint8
 
@@ -44,7 +50,7 @@ type TxnTrash struct {
 
 // discard moves an entry and its subtasks into the trash.
 func (tx *Txn) discard(list List, e Entry, now int64, rev uint64) Code {
-	subtasks, _, code := tx.descendants(list.Num, e.ID)
+	subtasks, code := tx.descendants(list.Num, e.ID)
 	if code != OK || tx.exceedsBatch(len(subtasks)) {
 		return TooMany
 	}
@@ -129,9 +135,18 @@ func restoredEntry(t *Trashed, now int64, rev uint64) Entry {
 	return e
 }
 
-// deletedWith returns the IDs of the entries that were deleted with t and are still in the trash.
+// deletedWith returns the IDs of the entries that were deleted with t and are still in the trash. It returns nil if the
+// command has exceeded a bound.
 func (tx *Txn) deletedWith(listNum uint64, t *Trashed) (ids []uint64) {
-	for _, id := range t.With {
+	candidates := t.With
+	if tx.follows(rule.BoundedTrees) { // subtasks that were restored by themselves must not count
+		candidates = slices.DeleteFunc(slices.Clone(t.With), func(id uint64) bool { return tx.trashedRoot(listNum, id) != t.Entry.ID })
+	}
+	if !tx.takeAlong(listNum, candidates...) {
+		return nil
+	}
+
+	for _, id := range candidates {
 		if tx.readTooMuch() {
 			return nil
 		}
@@ -193,6 +208,13 @@ func (tx *Txn) trashed(listNum, id uint64) (Trashed, bool) {
 		return tx.Trash[i].Now, !tx.Trash[i].Gone
 	}
 	return tx.view.Trashed(listNum, id)
+}
+
+func (tx *Txn) trashedRoot(listNum, id uint64) uint64 {
+	if i, ok := tx.trashIndex[entryKey{listNum, id}]; ok {
+		return tx.Trash[i].Now.Root
+	}
+	return tx.view.TrashedRoot(listNum, id)
 }
 
 // setTrash records the new state of a row of the trash.

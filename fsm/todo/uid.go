@@ -139,6 +139,9 @@ func (tx *Txn) renameUID(list *List, e, old *Entry, now int64, rev uint64) Code 
 	if tx.exceedsBatch(len(childIDs)) {
 		return TooMany
 	}
+	if !tx.takeAlong(list.Num, childIDs...) {
+		return TreeTooLarge
+	}
 	for _, id := range childIDs {
 		old, _ := tx.entry(list.Num, id)
 		child := old

@@ -19,6 +19,9 @@ func (tx *Txn) undo(op *Op, now int64, rev uint64) (Item, Code) {
 	if op.Rev >= rev { // the rev to undo has not happened yet
 		return Item{}, NoRev
 	}
+	if tx.changeTooLarge(op.Rev) {
+		return Item{}, TreeTooLarge
+	}
 	items, ok := tx.view.Change(op.Rev)
 	if !ok {
 		return Item{}, UndoExpired
