@@ -19,7 +19,8 @@ func TestE2EStatusWhileARepairFails_Race_Slow(t *testing.T) {
 	g := startGroup(t, 3, func(n *node) {
 		if n.ID == "n3" {
 			n.Data = disk.dir
-			t.Cleanup(n.Kill) // before its disk is unmounted
+			n.Args = append(n.Args, "--disk-reserve", "1MiB") // the default is as large as this disk
+			t.Cleanup(n.Kill)                                 // before its disk is unmounted
 		}
 	})
 	broken := g.nodes[2]

@@ -16,7 +16,7 @@ type State string
 // The states of a disk.
 const (
 	OK      State = "ok"
-	Low     State = "low"     // less free space than the reserve
+	Low     State = "low"     // less room than the reserve
 	Slow    State = "slow"    // most writes take longer than SlowWrite
 	Stalled State = "stalled" // a write has not returned for 3 seconds
 )
@@ -35,9 +35,6 @@ const (
 	// 0.1 to 10 ms.
 	SlowTicks = 20
 	SlowWrite = 250 * time.Millisecond
-	// maxReserve bounds the default reserve, which is 2 % of the disk. The reserve is for leader changes, log truncation
-	// and flushes of the replica while writes are refused.
-	maxReserve = 64 << 20
 )
 
 // Health is a node's report on its disk.
@@ -46,6 +43,10 @@ type Health struct {
 	Free   int64 `json:"free"`   // bytes
 	Fresh  int64 `json:"fresh"`  // ms since the newest finished write began
 	Oldest int64 `json:"oldest"` // ms since the oldest pending write began
+
+	Fill Fill `json:"fill,omitempty"`
+	// Spare is how many bytes of free space writes may take before the next report. 0 is no limit.
+	Spare int64 `json:"spare,omitempty"`
 }
 
 // MayLead reports whether a node with such a disk should lead.
@@ -54,7 +55,7 @@ func (h Health) MayLead() bool { return h.State != Low && h.State != Stalled }
 // Config configures a Meter.
 type Config struct {
 	Disk    datadir.Disk // closed by the Meter
-	Reserve int64        // bytes of free space below which the disk counts as full; 0 for the default, negative for none
+	Reserve int64        // bytes of room below which the disk is low; 0 for the default, negative for none
 	Log     *slog.Logger
 	Failed  func(error)  // called with a disk error
 	Rarely  func() bool  // reports whether rare probes are enough now; nil for never
@@ -66,13 +67,15 @@ type Meter struct {
 	cfg     Config
 	writes  *datadir.PendingWrites
 	free    atomic.Int64
-	low     atomic.Bool
-	probing atomic.Bool // a probe is in progress
+	fill    atomic.Uint32 // a Fill
+	probing atomic.Bool   // a probe is in progress
 	health  atomic.Pointer[Health]
 	written atomic.Int64 // writes since slow was last set
 	late    atomic.Int64 // those of them that took longer than SlowWrite
 	slow    atomic.Bool  // most writes take longer than SlowWrite
 	recent  recentSyncs
+
+	freePages func() int64 // see CountFreePages
 
 	ticksSinceProbe uint64 // ticks since the last probe
 	wasLate         bool   // a write was late before slow was last set
@@ -81,13 +84,13 @@ type Meter struct {
 
 // New returns a Meter that has measured the free space.
 func New(cfg Config) (*Meter, error) {
-	m := &Meter{cfg: cfg, writes: datadir.NewPendingWrites()}
+	m := &Meter{cfg: cfg, writes: datadir.NewPendingWrites(), freePages: func() int64 { return 0 }}
 	free, size, err := cfg.Disk.Room()
 	if err != nil {
 		return nil, err
 	}
 	if cfg.Reserve == 0 {
-		m.cfg.Reserve = min(maxReserve, size/50)
+		m.cfg.Reserve = defaultReserve(size)
 	}
 	m.setFree(free)
 	m.assess(0, 0)
@@ -103,8 +106,8 @@ func (m *Meter) Writes() *datadir.PendingWrites { return m.writes }
 // Health returns the state of the disk at the last tick.
 func (m *Meter) Health() Health { return *m.health.Load() }
 
-// Low reports whether less than the reserve is free.
-func (m *Meter) Low() bool { return m.low.Load() }
+// Low reports whether the disk is too full for ordinary writes.
+func (m *Meter) Low() bool { return m.Fill() >= Full }
 
 // Slow reports whether most writes take longer than SlowWrite.
 func (m *Meter) Slow() bool { return m.slow.Load() }
@@ -162,16 +165,6 @@ func (m *Meter) Wrote(took time.Duration) {
 	}
 }
 
-// setFree records the free space and updates low, with hysteresis so that the state does not flap.
-func (m *Meter) setFree(free int64) {
-	m.free.Store(free)
-	need := m.cfg.Reserve
-	if m.low.Load() {
-		need += m.cfg.Reserve / 8
-	}
-	m.low.Store(free < need)
-}
-
 // updateSlow updates slow. A few late writes do not count: the process may have been stopped.
 func (m *Meter) updateSlow() {
 	if m.written.Load() < minSamples { // they count in the next window
@@ -219,10 +212,11 @@ func (m *Meter) probe(wroteRecently bool) {
 // assess derives the state of the disk from the age of its writes in ticks.
 func (m *Meter) assess(oldest, fresh uint64) Health {
 	h := Health{State: OK, Free: m.free.Load(), Fresh: millis(fresh), Oldest: millis(oldest)}
+	h.Fill, h.Spare = m.Fill(), m.spare()
 	switch {
 	case oldest >= StallTicks:
 		h.State = Stalled
-	case m.low.Load():
+	case h.Fill >= Full:
 		h.State = Low
 	case m.slow.Load():
 		h.State = Slow

@@ -12,7 +12,7 @@ func (l *Leadership) admit(cmd *machine.Command) error {
 	if err := g.checkVersion(cmd); err != nil {
 		return err
 	}
-	if err := g.disk.checkWrite(cmd.Type); err != nil {
+	if err := g.disk.admitWrite(cmd); err != nil {
 		return err
 	}
 	if cmd.Type != fsm.TypeDelivery { // the result of a message that was sent is recorded in any case
@@ -20,7 +20,7 @@ func (l *Leadership) admit(cmd *machine.Command) error {
 			return err
 		}
 	}
-	if cmd.Type == fsm.TypeChunk || fsm.StoresBytes(cmd) {
+	if isUpload(cmd) {
 		if err := g.cfg.RefuseUpload(); err != nil {
 			return err
 		}
@@ -31,5 +31,5 @@ func (l *Leadership) admit(cmd *machine.Command) error {
 	return nil
 }
 
-// CheckDisks returns an error if the disks of the leader or of a majority cannot take a write of to-dos.
-func (l *Leadership) CheckDisks() error { return l.g.disk.checkWrite(fsm.TypeTodo) }
+// isUpload reports whether a command stores a part of a file, or a large value.
+func isUpload(cmd *machine.Command) bool { return cmd.Type == fsm.TypeChunk || fsm.StoresBytes(cmd) }

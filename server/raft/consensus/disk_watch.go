@@ -7,8 +7,6 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"todod/fsm"
-	"todod/fsm/machine"
 	"todod/server/datadir"
 	"todod/server/datadir/diskmeter"
 	"todod/server/events"
@@ -25,7 +23,7 @@ type diskWatch struct {
 	*diskmeter.Meter
 	g            *Group
 	transferring atomic.Bool // a leadership transfer is in progress
-	full         atomic.Bool // too few voters have room for writes
+	room         clusterRoom
 }
 
 // newDiskWatch starts measuring the disk of the data folder. A failed measurement stops the node.
@@ -73,7 +71,10 @@ func (d *diskWatch) watch() {
 			d.g.notifyLeaderChange()
 		}
 		isLeader := d.g.raft.State() == raft.Leader
-		d.full.Store(isLeader && d.majorityFull())
+		d.room.tick()
+		if isLeader {
+			d.judgeRoom()
+		}
 		switch {
 		case isLeader && current.State == diskmeter.Stalled:
 			d.stopLeading()
@@ -135,28 +136,6 @@ func (h *peerHealth) needNoProbes() bool {
 	})
 }
 
-// majorityFull reports whether fewer than a majority of the voters has room. It is false while no majority is up, since
-// voters that are down cannot be judged.
-func (d *diskWatch) majorityFull() bool {
-	conf := d.g.configuration()
-	allVoters := voters(conf)
-	up, withRoom := 0, 0
-	for _, v := range allVoters {
-		low, down := d.Low(), false
-		if id := string(v.ID); id != d.g.id {
-			p, _ := d.g.peers.state(id) // a voter that never answered does not count as down
-			low, down = p.lastPong.Disk.State == diskmeter.Low, p.down
-		}
-		if !down {
-			up++
-			if !low {
-				withRoom++
-			}
-		}
-	}
-	return up > len(allVoters)/2 && withRoom <= len(allVoters)/2 && withRoom < up
-}
-
 // transferLeadership starts a transfer of leadership to the most up-to-date voter whose disk has room, if there is
 // one. One transfer runs at a time, in the background.
 func (d *diskWatch) transferLeadership() {
@@ -192,19 +171,6 @@ func (d *diskWatch) checkStalled() error {
 		return nil
 	}
 	return nodeerr.Refuse(nodeerr.DiskStalled, "the disk of node %s does not respond: try again, or ask another node", d.g.id)
-}
-
-// checkWrite returns an error if the disks cannot take a command now. Full disks only block to-do commands and chunks.
-// Others are small.
-func (d *diskWatch) checkWrite(typ machine.Type) error {
-	if err := d.checkStalled(); err != nil {
-		return err
-	}
-	if (typ == fsm.TypeTodo || typ == fsm.TypeChunk) && d.full.Load() {
-		return nodeerr.Refuse(nodeerr.DiskFull,
-			"the disks are full on too many nodes: free some space, and the cluster accepts writes again")
-	}
-	return nil
 }
 
 // CheckDisk returns an error while this node's disk does not respond.

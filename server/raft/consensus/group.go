@@ -218,6 +218,9 @@ func (g *Group) openFiles() (err error) {
 	g.crashPoint("replica: open")
 
 	g.shrinkReplica()
+	if err := g.disk.CountFreePages(func() int64 { return g.replica.Space().Free }); err != nil {
+		return errors.Join(err, g.replica.Abandon())
+	}
 	// A crash during the installation of a snapshot may have left a log that does not continue the replica.
 	if err := g.logs.ClearStale(g.replica.LastEntry()); err != nil {
 		return errors.Join(raftlog.Exit(err), g.replica.Abandon())

@@ -102,6 +102,7 @@ func (l *Leadership) run() {
 	l.stampsTime.Store(true) // the replica now has the newest time, so log entries can carry one
 	l.logTimeChange()
 
+	g.disk.judgeRoom()    // else writes would pass until the next tick of the disk watch
 	g.leadership.Store(l) // reads and writes can use it from here on
 	g.notifyLeaderChange()
 	l.startJobs()

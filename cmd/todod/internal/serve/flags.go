@@ -82,7 +82,7 @@ func (f *serveFlags) add(cmd *cobra.Command) {
 	fs.DurationVar(&cfg.Expiry, "expiry", time.Minute, "stop a list process that is idle for this long")
 	fs.DurationVar(&cfg.RequestTimeout, "request-timeout", 5*time.Second, "time limit for a request")
 	fs.Var(reserveFlag{&cfg.DiskReserve}, "disk-reserve",
-		"with less than `SIZE` free on the disk, a leader hands over (default 64MiB, or 2 % of a small disk; 0 for never)")
+		"the disk is full with less room than `SIZE` (default 2 % of the disk, from 32MiB to 64MiB; 0 for never)")
 	fs.DurationVar(&cfg.MarkInterval, "mark-interval", time.Minute, "how often the nodes compare their data")
 
 	fs.StringVar(&cfg.BackupDir, "backup-dir", "", "`DIR` on another disk where this node keeps scheduled backups (default no backups)")

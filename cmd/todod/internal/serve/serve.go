@@ -50,8 +50,9 @@ The service todod reads its flags from /etc/todod.env, as lines such as TODOD_KE
 if it is missing, and restart the service after a change.
 
 A node exits when its disk reports an error. A leader also exits when its disk does not answer for 3 s
-and the disks of a majority work. With less than --disk-reserve free, a leader hands over. When fewer than
-a majority have room, writes are refused with 507.
+and the disks of a majority work. With less room than --disk-reserve, a leader hands over. When fewer than
+a majority have that room, only permanent deletions pass, and other writes get 507. Large values and
+uploads need four times that room.
 
 The nodes compare their data every --mark-interval. A node that differs from the majority exits with 70,
 and its data folder cannot be used again.

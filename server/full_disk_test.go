@@ -1,0 +1,157 @@
+package server
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"todod/fsm/todo"
+	"todod/server/nodeerr"
+)
+
+// simReserve is the default reserve of the large simulated disks.
+const simReserve = 64 << 20
+
+// fillAndSettle sets the free space of all disks, and waits until the leadership has stopped moving.
+func (d *diskSim) fillAndSettle(free int64) {
+	d.fillDisks(free)
+	time.Sleep(5 * time.Second)
+}
+
+// writeOp writes an operation at n2. A refusal by Apply fails the test.
+func (d *diskSim) writeOp(op todo.Op) error {
+	d.t.Helper()
+	res, err := d.node("n2").Write(d.t.Context(), todo.Command{Ops: []todo.Op{op}}, WriteOptions{})
+	if err == nil && res.Code != todo.OK {
+		d.t.Fatalf("the operation of kind %d got code %d", op.Kind, res.Code)
+	}
+	return err
+}
+
+func (d *diskSim) wantTaken(what string, err error, want bool) {
+	d.t.Helper()
+	if want && err != nil || !want && kindOf(err) != nodeerr.DiskFull {
+		d.t.Errorf("%s gave %v, want success: %v, and else DiskFull", what, err, want)
+	}
+}
+
+// As the disks fill, large values stop first, then to-dos, and permanent deletions last.
+func TestFillingDisksRefuseInSteps(t *testing.T) {
+	const margin = 4 << 20 // more than the free pages of the replica
+	withDisks(t, 3, func(d *diskSim) {
+		for _, step := range []struct {
+			free                 int64
+			large, small, purges bool
+		}{
+			{4*simReserve + margin, true, true, true},
+			{4*simReserve - margin, false, true, true},
+			{simReserve + margin, false, true, true},
+			{simReserve - margin, false, false, true},
+			{simReserve / 2, false, false, true},
+			{simReserve/2 - 1, false, false, false},
+		} {
+			d.fillAndSettle(step.free)
+			at := fmt.Sprintf(" with %d MiB free", step.free>>20)
+			remove := todo.Op{Kind: todo.Delete, List: bytesList, Key: "small", MissingOK: true}
+			d.wantTaken("a large value"+at, d.putBytes("n2", "large", largestValue(1)), step.large)
+			d.wantTaken("a small value"+at, d.putBytes("n2", "small", []byte{0xff}), step.small)
+			d.wantTaken("a delete"+at, d.writeOp(remove), step.small)
+			remove.Purge = true
+			d.wantTaken("a permanent deletion"+at, d.writeOp(remove), step.purges)
+		}
+		d.wantNoExit()
+	})
+}
+
+// The free space stays the same, since the replica keeps its pages. The purged values are fewer than the queue of
+// released bytes would keep for a day.
+func TestPurgeMakesRoomOnFullDisks(t *testing.T) {
+	withDisks(t, 3, func(d *diskSim) {
+		for i := range 40 {
+			d.wantTaken("a put on empty disks", d.putBytes("n2", fmt.Sprint(i), largestValue(byte(i))), true)
+		}
+		d.fillAndSettle(simReserve - 4<<20)
+		d.mustRefuse("n2", nodeerr.DiskFull)
+
+		d.wantTaken("the purge", d.writeOp(todo.Op{Kind: todo.PurgeList, List: bytesList}), true)
+		d.await("writes to resume", func() bool { _, err := d.add("n2", "bob", WriteOptions{}); return err == nil })
+
+		// The log cannot use free pages.
+		d.fillAndSettle(simReserve/2 - 1)
+		d.mustRefuse("n2", nodeerr.DiskFull)
+		d.wantNoExit()
+	})
+}
+
+func TestNoWritePassesAfterAStartOnAFullDisk(t *testing.T) {
+	withDisks(t, 1, func(d *diskSim) {
+		d.mustAddEntries("n1", 1)
+		d.crash("n1")
+		d.disks["n1"].free.Store(0)
+		d.mustStart("n1", nil)
+		d.mustRefuse("n1", nodeerr.DiskFull)
+	})
+}
+
+// No time passes between these puts, so no disk is measured. Half of the 48 spare MiB may hold 16 of them three times.
+func TestFastWriterWaitsForTheNextMeasurement(t *testing.T) {
+	withDisks(t, 1, func(d *diskSim) {
+		d.crash("n1")
+		d.disks["n1"].free.Store(50 << 20)
+		d.mustStart("n1", func(c *Config) { c.DiskReserve = 4 << 20 })
+
+		var err error
+		puts := 0
+		for ; puts < 100 && err == nil; puts++ {
+			err = d.putBytes("n1", "k", largestValue(byte(puts)))
+		}
+		if kindOf(err) != nodeerr.Overloaded || puts != 16+1 {
+			t.Errorf("put %d gave %v, want put 17 to be told to try again", puts, err)
+		}
+		d.mustAddEntries("n1", 1)
+		d.await("large puts to resume", func() bool { return d.putBytes("n1", "k", largestValue(0)) == nil })
+	})
+}
+
+// With no spare room, one write passes between two measurements. Permanent deletions do not wait for that.
+func TestPurgeDoesNotWaitForTheNextMeasurement(t *testing.T) {
+	withDisks(t, 3, func(d *diskSim) {
+		d.mustAddEntries("n1", 1)
+		d.fillAndSettle(simReserve / 2)
+		purge := todo.Op{Kind: todo.Delete, List: bytesList, Key: "missing", MissingOK: true, Purge: true}
+		for range 3 {
+			d.wantTaken("a permanent deletion", d.writeOp(purge), true)
+		}
+	})
+}
+
+func TestOnlyDeletesWithSubtasksAreLarge(t *testing.T) {
+	withDisks(t, 1, func(d *diskSim) {
+		n := d.node("n1")
+		write := func(ops ...todo.Op) {
+			if res, err := n.Write(d.t.Context(), todo.Command{Ops: ops}, WriteOptions{}); err != nil || res.Code != todo.OK {
+				t.Fatalf("got code %d, %v, want OK", res.Code, err)
+			}
+		}
+		wantLarge := func(op todo.Op, want bool) {
+			op.List = "tree"
+			if got := n.mayBeLarge(&todo.Command{Ops: []todo.Op{op}}, ""); got != want {
+				t.Errorf("kind %d of to-do %d%s is large: %v, want %v", op.Kind, op.ID, op.Key, got, want)
+			}
+		}
+
+		write(todo.Op{Kind: todo.Put, List: "tree", Key: "top", Fields: todo.Fields{Title: "top"}},
+			todo.Op{Kind: todo.Add, List: "tree", ParentOf: 1, Fields: todo.Fields{Title: "below"}})
+		wantLarge(todo.Op{Kind: todo.Delete, ID: 1}, true)
+		wantLarge(todo.Op{Kind: todo.Delete, Key: "top"}, true)
+		wantLarge(todo.Op{Kind: todo.Patch, ID: 1, Next: &todo.Next{}}, true)
+		wantLarge(todo.Op{Kind: todo.Patch, ID: 1}, false)
+		wantLarge(todo.Op{Kind: todo.Delete, ID: 2}, false)
+		wantLarge(todo.Op{Kind: todo.Delete, Key: "missing"}, false)
+
+		write(todo.Op{Kind: todo.Delete, List: "tree", ID: 1})
+		wantLarge(todo.Op{Kind: todo.Untrash, ID: 1}, true)
+		wantLarge(todo.Op{Kind: todo.Purge, ID: 1}, true)
+		wantLarge(todo.Op{Kind: todo.Purge, ID: 2}, false)
+	})
+}
