@@ -57,7 +57,8 @@ func (c *Client) RestoreEntry(ctx context.Context, list string, id uint64, opt W
 
 // PurgeEntry deletes an entry permanently.
 func (c *Client) PurgeEntry(ctx context.Context, list string, id uint64, opt WriteOptions) (Meta, error) {
-	return c.drop(ctx, entryPath(list, id)+"?purge=true", opt)
+	opt.Purge = true
+	return c.DeleteEntry(ctx, list, id, opt)
 }
 
 // PurgeTrashed deletes an entry in the trash permanently.
@@ -77,7 +78,8 @@ func (c *Client) RestoreList(ctx context.Context, list, as string, opt WriteOpti
 
 // PurgeList deletes a list permanently. If no list has that name, it purges the most recently deleted list of that name.
 func (c *Client) PurgeList(ctx context.Context, list string, opt WriteOptions) (Meta, error) {
-	return c.drop(ctx, listPath(list)+"?purge=true", opt)
+	opt.Purge = true
+	return c.DeleteList(ctx, list, opt)
 }
 
 // PurgeDeletedList deletes a list in the trash permanently, and never a live list of the same name. rev is its Rev in

@@ -67,7 +67,7 @@ func (d *day) syncKeys() {
 	_, _, err = d.c.Batch(ctx, api.Batch{Commands: []api.Command{
 		{Op: "check", List: list, Key: "t-1", IfMatch: meta.ETag},
 		{Op: "patch", List: list, Key: "t-2", Create: true, EntryPatch: api.EntryPatch{Title: new("Ticket")}},
-		{Op: "delete", List: list, Key: "t-3", MissingOK: true},
+		{Op: "delete", List: list, Key: "t-3", MissingOK: true, Purge: true},
 	}}, api.WriteOptions{})
 	d.ok(err)
 	d.followKeys(meta.Index)

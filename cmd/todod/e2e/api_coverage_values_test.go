@@ -30,6 +30,7 @@ func (d *day) values() {
 
 	d.binaryValues(path)
 	d.sendOK("DELETE", path+"?prefix=db/", "")
+	d.sendOK("DELETE", path+"?prefix=none/&purge=true", "")
 	d.send(204, "DELETE", path+"/other?purge=true", "")
 	d.wantTitles(d.list("values"))
 }

@@ -50,6 +50,6 @@ func (b *bulk) canGuard(view *server.Reading, ops []todo.Op) bool {
 	if len(ops) == 0 || len(ops) == todo.MaxBatch {
 		return false
 	}
-	isOneTree := len(ops) == 1 && view.HasSubtasks(b.list, ops[0].ID) // as a single operation, it may have any size
+	isOneTree := len(ops) == 1 && view.HasSubtasks(b.list, ops[0].ID) // as a single operation, it may be larger than a batch
 	return !isOneTree && view.May(b.list) >= todo.Write
 }
