@@ -83,6 +83,22 @@ func TestPurgeMakesRoomOnFullDisks(t *testing.T) {
 	})
 }
 
+// A restart frees the replica's pages by copying its rows, which are about 4 MiB here.
+func TestRestartIsAdvisedOnlyIfTheCopyFits(t *testing.T) {
+	withDisks(t, 2, func(d *diskSim) {
+		for i := range 50 {
+			d.wantTaken("a put on empty disks", d.putBytes("n2", fmt.Sprint(i), largestValue(byte(i))), true)
+		}
+		d.wantTaken("the purge", d.writeOp(todo.Op{Kind: todo.PurgeList, List: bytesList}), true)
+		advisesRestart := func() bool { return d.node("n1").Cluster().Members[1].Report.Reclaimable > 0 }
+
+		d.fillDisks(simReserve)
+		d.await("the advice to restart", advisesRestart)
+		d.fillDisks(1 << 20)
+		d.await("the advice to end", func() bool { return !advisesRestart() })
+	})
+}
+
 func TestNoWritePassesAfterAStartOnAFullDisk(t *testing.T) {
 	withDisks(t, 1, func(d *diskSim) {
 		d.mustAddEntries("n1", 1)

@@ -185,6 +185,9 @@ func (g *Group) DiskRoom() (free, reserve int64, err error) {
 	return free, g.disk.Reserve(), err
 }
 
+// DiskFree returns the disk's free space at the last measurement, in bytes. It does not block.
+func (g *Group) DiskFree() int64 { return g.disk.Health().Free }
+
 // CheckRoom returns ErrNoRoom if a file of size bytes would use the disk's reserve.
 func (g *Group) CheckRoom(size int64) error {
 	fits, err := g.disk.HasRoom(size)
