@@ -3,6 +3,7 @@ package e2e_test
 import (
 	"context"
 	"crypto/tls"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -11,6 +12,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"todod/deploy/need"
 )
@@ -26,7 +28,7 @@ type smallCrowd struct {
 // worstSmallCrowds take the most memory without the bound of all requests.
 func worstSmallCrowds() []smallCrowd {
 	return []smallCrowd{
-		{name: "5000 unfinished sign-ins, HTTP2", start: unfinishedSignIns(20, 64_000)},
+		{name: "5000 unfinished sign-ins, HTTP2", start: unfinishedSignIns(5000, 64_000)},
 		{name: "3000 unfinished headers on used connections", start: stalled(3000, probe+unfinishedHeader)},
 		{name: "5000 puts of 16000 bytes", start: putsFrom(5000, 16_000)},
 	}
@@ -34,18 +36,15 @@ func worstSmallCrowds() []smallCrowd {
 
 func otherSmallCrowds() []smallCrowd {
 	const signIn = "POST /v1/session HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: 65000\r\n\r\n"
-	var shortLines strings.Builder
-	for i := range 8000 {
-		fmt.Fprintf(&shortLines, "%x:\r\n", i)
-	}
 	return []smallCrowd{
-		{name: "20000 sign-ins without a byte, HTTP2", start: unfinishedSignIns(80, 0)},
+		{name: "20000 sign-ins without a byte, HTTP2", start: unfinishedSignIns(20_000, 0)},
 		{name: "6000 unfinished sign-ins", start: stalled(6000, signIn+strings.Repeat(" ", 64_000))},
 		{name: "6000 unread bodies", start: stalled(6000, strings.Replace(signIn, "session", "batch", 1))},
 		{name: "3000 unfinished headers", start: stalled(3000, unfinishedHeader)},
-		{name: "3000 unfinished headers of short lines", start: stalled(3000, "GET / HTTP/1.1\r\n"+shortLines.String())},
+		{name: "3000 unfinished headers of short lines", start: headersOfShortLines},
 		{name: "5000 puts of 5 bytes", start: putsFrom(5000, 5)},
 		{name: "2000 puts of 60000 bytes", atLeader: true, start: putsFrom(2000, 60_000)},
+		{name: "3000 puts of 16000 bytes, HTTPS", start: putsOverHTTPS(3000, 16_000)},
 		{name: "5000 puts of 5 bytes, HTTP2", start: putsOverHTTP2(50, 5)},
 		{name: "5000 puts of 16000 bytes, HTTP2", start: putsOverHTTP2(50, 16_000)},
 		{name: "2000 puts of 60000 bytes, HTTP2", atLeader: true, start: putsOverHTTP2(20, 60_000)},
@@ -63,6 +62,28 @@ func stalled(count int, text string) func(*testing.T, crowdedNode) {
 	return func(t *testing.T, n crowdedNode) {
 		openStalledConns(t, n.HTTP, count, func(int) string { return text })
 	}
+}
+
+// headersOfShortLines sends the unfinished headers that take the most memory. Parsing them takes so much CPU time that a
+// follower can miss its leader's heartbeats. So it returns when the node has closed all of them, and is ready.
+func headersOfShortLines(t *testing.T, n crowdedNode) {
+	var header strings.Builder
+	header.WriteString("GET / HTTP/1.1\r\n")
+	for i := range 8000 {
+		fmt.Fprintf(&header, "%x:\r\n", i)
+	}
+
+	conns := openStalledConns(t, n.HTTP, 3000, func(int) string { return header.String() })
+	deadline := time.Now().Add(waitTimeout)
+	for _, conn := range conns {
+		must(t, conn.SetReadDeadline(deadline))
+		if _, err := io.Copy(io.Discard, conn); errors.Is(err, os.ErrDeadlineExceeded) {
+			t.Fatal("an unfinished header keeps its connection")
+		}
+	}
+	waitFor(t, "the node to be ready", func() error {
+		return wantStatus(200)(n.requestWith(t.Context(), http.DefaultClient, "GET", "/readyz", ""))
+	})
 }
 
 // crowdClient sends requests to one node, over a connection of its own.
@@ -129,14 +150,14 @@ func (b *unfinishedBody) Close() error {
 	return nil
 }
 
-// unfinishedSignIns begins 250 sign-ins from each client, and returns when all have stalled or were refused.
-func unfinishedSignIns(clients, sent int) func(*testing.T, crowdedNode) {
-	const streams = 100 // a node allows as many on one connection
+// unfinishedSignIns begins sign-ins, sends so many bytes of each, and returns when all have stalled or were refused.
+func unfinishedSignIns(count, sent int) func(*testing.T, crowdedNode) {
+	const streams = 100 // every node allows as many on one connection
 	first := strings.Repeat(" ", sent)
 	return func(t *testing.T, n crowdedNode) {
 		var sending, running sync.WaitGroup
 		t.Cleanup(running.Wait)
-		for range clients * 250 / streams {
+		for range count / streams {
 			client := n.newClient(t, true)
 			for range streams {
 				sending.Add(1)
@@ -159,6 +180,21 @@ func putsFrom(clients, size int) func(*testing.T, crowdedNode) {
 		all := make([]crowdClient, clients)
 		for i := range all {
 			all[i] = n.newClient(t, false)
+		}
+		n.putAtOnce(t, all, size)
+	}
+}
+
+// putsOverHTTPS is putsFrom with TLS and HTTP/1.1.
+func putsOverHTTPS(clients, size int) func(*testing.T, crowdedNode) {
+	return func(t *testing.T, n crowdedNode) {
+		all := make([]crowdClient, clients)
+		for i := range all {
+			all[i] = n.newClient(t, false)
+			all[i].url = "https://" + n.HTTP
+			all[i].transport.ForceAttemptHTTP2 = false
+			all[i].transport.WriteBufferSize = 2 * size // the header and the body share a record
+			all[i].transport.TLSClientConfig.DynamicRecordSizingDisabled = true
 		}
 		n.putAtOnce(t, all, size)
 	}
@@ -192,7 +228,7 @@ func (n crowdedNode) putAtOnce(t *testing.T, clients []crowdClient, size int) {
 			defer sent()
 			ctx := httptrace.WithClientTrace(t.Context(), &httptrace.ClientTrace{WroteHeaders: sent})
 			path := fmt.Sprintf("/v1/lists/app%d/values/%d-%d", i%10, size, i)
-			result := resultOfPut(client.open(ctx, "PUT", path, n.session, strings.NewReader(value)))
+			result := resultOf(client.open(ctx, "PUT", path, n.session, strings.NewReader(value)))
 			mu.Lock()
 			defer mu.Unlock()
 			results[result]++
@@ -201,12 +237,12 @@ func (n crowdedNode) putAtOnce(t *testing.T, clients []crowdClient, size int) {
 	puts.Wait()
 
 	t.Log(results)
-	if results["stored"] == 0 || results["stored"]+results["try again"] != len(clients) {
-		t.Errorf("got %v, want some puts stored and the others told to try again", results)
+	if results["served"] == 0 || results["served"]+results["try again"] != len(clients) {
+		t.Errorf("got %v, want some puts served and the others told to try again", results)
 	}
 }
 
-func resultOfPut(answer *http.Response, err error) string {
+func resultOf(answer *http.Response, err error) string {
 	if err != nil {
 		return err.Error()[strings.LastIndex(err.Error(), ":")+1:]
 	}
@@ -214,7 +250,7 @@ func resultOfPut(answer *http.Response, err error) string {
 	_, _ = io.Copy(io.Discard, answer.Body) // only the header matters
 	switch {
 	case answer.StatusCode < http.StatusMultipleChoices:
-		return "stored"
+		return "served"
 	case answer.StatusCode == http.StatusServiceUnavailable && answer.Header.Get("Retry-After") != "":
 		return "try again"
 	case answer.StatusCode == http.StatusGatewayTimeout: // on a busy machine, an admitted write may run out of time
@@ -245,8 +281,8 @@ func (n crowdedNode) wantPersonWorks(t *testing.T) {
 		{"GET", entriesPath("home"), n.session, ""},
 		{"GET", "/readyz", "", ""},
 	} {
-		result := resultOfPut(client.open(t.Context(), step.method, step.path, step.secret, strings.NewReader(step.body)))
-		if result != "stored" {
+		result := resultOf(client.open(t.Context(), step.method, step.path, step.secret, strings.NewReader(step.body)))
+		if result != "served" {
 			t.Errorf("%s %s got %q, want success", step.method, step.path, result)
 		}
 	}

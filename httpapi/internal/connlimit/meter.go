@@ -24,6 +24,8 @@ type meteredConn struct {
 	*net.TCPConn
 	requests *Requests // set before the first header
 	copies   int64
+	isPlain  bool       // it has turned out to have no TLS
+	records  tlsRecords // only Read uses it
 
 	inHeader atomic.Bool  // the connection has no request in progress
 	received atomic.Int64 // bytes since inHeader was set
@@ -48,22 +50,28 @@ func startMeter(conn net.Conn, requests *Requests) {
 	c.requests = requests
 	c.hold.Client = c
 	c.copies = copiesOfHeader
-	if secure, ok := conn.(*tls.Conn); ok && secure.ConnectionState().NegotiatedProtocol == "h2" {
+	secure, hasTLS := conn.(*tls.Conn)
+	c.isPlain = !hasTLS
+	if hasTLS && secure.ConnectionState().NegotiatedProtocol == "h2" {
 		c.copies = copiesOfHTTP2Header
 	}
 	c.expectHeader(true)
 }
 
-// Read counts what earlier reads have returned. So a header that arrives in one piece takes no lock.
+// Read counts what earlier reads have returned. So a header that arrives in one piece or in one TLS record takes no lock.
 func (c *meteredConn) Read(p []byte) (int, error) {
-	if c.received.Load() > freeHeader {
-		c.holdHeader()
+	parsed := c.received.Load() - int64(c.records.unfinished)
+	if parsed > freeHeader {
+		c.holdHeader(min(parsed, MaxHeader) * c.copies)
 	}
 	if c.hold.Evicted() {
 		return 0, net.ErrClosed
 	}
 
 	n, err := c.TCPConn.Read(p)
+	if !c.isPlain {
+		c.records.advance(p[:n])
+	}
 	if c.inHeader.Load() {
 		c.received.Add(int64(n))
 	}
@@ -79,12 +87,21 @@ func (c *meteredConn) Write(p []byte) (int, error) {
 	return c.TCPConn.Write(p)
 }
 
-func (c *meteredConn) holdHeader() {
+// holdHeader counts size bytes for the unfinished header. On a busy machine, thousands of headers could pile up at the lock
+// before they are counted. So a header gives way at once if those at the lock hold half of the bound.
+func (c *meteredConn) holdHeader(size int64) {
+	atLock := c.requests.headersAtLock.Add(size)
+	defer c.requests.headersAtLock.Add(-size)
+	if atLock > c.requests.max/2 {
+		c.hold.evicted.Store(true)
+		return
+	}
+
 	c.isHeld.Store(true) // before the check of inHeader, because HTTP/2 calls expectHeader from another goroutine
 	c.requests.mu.Lock()
 	defer c.requests.mu.Unlock()
 	if c.inHeader.Load() && !c.hold.Evicted() {
-		c.requests.growHeader(&c.hold, min(c.received.Load(), MaxHeader)*c.copies)
+		c.requests.growHeader(&c.hold, size)
 	} else {
 		c.received.Store(0)
 	}

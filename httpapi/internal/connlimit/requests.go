@@ -26,8 +26,9 @@ type Client interface {
 // Strangers may hold half of the bound, and unfinished headers an eighth. The first eighth goes to callers that were not
 // checked. So a quarter always remains for people. It is safe for concurrent use.
 type Requests struct {
-	max  int64
-	used atomic.Int64 // changes only under mu
+	max           int64
+	used          atomic.Int64 // changes only under mu
+	headersAtLock atomic.Int64 // bytes of unfinished headers that wait for mu
 
 	mu        sync.Mutex
 	strangers int64 // their part of used
