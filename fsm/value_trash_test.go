@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"todod/fsm/todo"
@@ -74,6 +75,28 @@ func TestSweepForRoom(t *testing.T) {
 		n.do(new(Sweep{Rows: 1000, ForRoom: true}.Command()))
 	}
 	n.wantStoredValues(1 + 7)
+}
+
+// A permanent deletion must free room, so its change holds no copy of the notes.
+func TestPermanentDeletionStoresNoNotes(t *testing.T) {
+	n := newCurrentNode(t)
+	add := notesOp(todo.Add, "a", 0, strings.Repeat("n", 16_000))
+	n.want(todo.OK, todoCommand(add, add, add))
+	n.want(todo.OK, todoCommand(deleteOp("a", 3)))
+
+	for name, ops := range map[string][]todo.Op{
+		"a delete with purge":  {{Kind: todo.Delete, List: "a", ID: 1, Purge: true}},
+		"a delete and a purge": deleteAndPurgeOps("a", 2),
+		"a purge":              {purgeOp("a", 3)},
+	} {
+		rev := n.want(todo.OK, todoCommand(ops...)).Rev
+		v := n.view()
+		size := len(v.rows.Get(numKey(tabChange, rev)))
+		v.Close()
+		if size == 0 || size > 1000 {
+			t.Errorf("the change of %s has %d bytes, want at most 1,000", name, size)
+		}
+	}
 }
 
 // goldenPurgingDelete deletes a to-do permanently in one operation, and sweeps for room.

@@ -84,12 +84,17 @@ func (tx *Txn) undoTooLarge(changes []netChange) bool {
 func (tx *Txn) shortenRemovals() {
 	for i := range tx.sideEffects {
 		item := &tx.sideEffects[i]
-		isRemoval := item.Kind == Delete || item.Kind == Purge
-		if isRemoval && item.Entry.More != nil && tx.follows(rule.BoundedTrees) {
-			more := *item.Entry.More
-			more.Notes, more.X, more.Bytes = "", "", ""
-			item.Entry.More = more.Normalized()
+		if item.Kind == Delete || item.Kind == Purge {
+			tx.dropLargeTexts(item)
 		}
+	}
+}
+
+func (tx *Txn) dropLargeTexts(item *Item) {
+	if item.Entry.More != nil && tx.follows(rule.BoundedTrees) {
+		more := *item.Entry.More
+		more.Notes, more.X, more.Bytes = "", "", ""
+		item.Entry.More = more.Normalized()
 	}
 }
 
