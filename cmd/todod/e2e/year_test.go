@@ -64,7 +64,7 @@ func (y *year) env() []string {
 
 // prepare gives a node its disk, and the lines of /etc/todod.env if it has them.
 func (y *year) prepare(n *node, copies bool) {
-	y.disks[n] = newSmallDisk(n.t, "96m")
+	y.disks[n] = newSmallDisk(n.t, "192m") // uploads need four reserves
 	n.Program, n.Data, n.Env = y.program, y.disks[n].dir, y.env()
 	n.Args = append(n.Args, "--backup-dir", n.Data+"/backups", "--keep", "3", "--disk-reserve", "24MiB")
 	if copies {
