@@ -1,6 +1,7 @@
 package e2e_test
 
 import (
+	"bytes"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -13,6 +14,9 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"golang.org/x/net/http2"
+	"golang.org/x/net/http2/hpack"
 
 	"todod/deploy/need"
 )
@@ -42,6 +46,7 @@ func otherSmallCrowds() []smallCrowd {
 		{name: "6000 unread bodies", start: stalled(6000, strings.Replace(signIn, "session", "batch", 1))},
 		{name: "3000 unfinished headers", start: stalled(3000, unfinishedHeader)},
 		{name: "3000 unfinished headers of short lines", start: headersOfShortLines},
+		{name: "2200 unfinished headers, HTTP2", start: unfinishedHTTP2Headers},
 		{name: "5000 puts of 5 bytes", start: putsFrom(5000, 5)},
 		{name: "2000 puts of 60000 bytes", atLeader: true, start: putsFrom(2000, 60_000)},
 		{name: "3000 puts of 16000 bytes, HTTPS", start: putsOverHTTPS(3000, 16_000)},
@@ -84,6 +89,28 @@ func headersOfShortLines(t *testing.T, n crowdedNode) {
 	waitFor(t, "the node to be ready", func() error {
 		return wantStatus(200)(n.requestWith(t.Context(), http.DefaultClient, "GET", "/readyz", ""))
 	})
+}
+
+// unfinishedHTTP2Headers opens connections that send the first 60,000 bytes of a header.
+func unfinishedHTTP2Headers(t *testing.T, n crowdedNode) {
+	var header bytes.Buffer
+	must(t, hpack.NewEncoder(&header).WriteField(hpack.HeaderField{Name: "x", Value: strings.Repeat("~", 62_000)}))
+
+	frames := bytes.NewBufferString(http2.ClientPreface)
+	framer := http2.NewFramer(frames, nil)
+	must(t, framer.WriteSettings())
+	must(t, framer.WriteHeaders(http2.HeadersFrameParam{StreamID: 1, BlockFragment: header.Next(15_000)}))
+	for range 3 {
+		must(t, framer.WriteContinuation(1, false, header.Next(15_000)))
+	}
+
+	config := &tls.Config{InsecureSkipVerify: true, NextProtos: []string{"h2"}} // the node has made its own certificate
+	for range 2200 {
+		conn, err := tls.Dial("tcp", n.HTTP, config)
+		must(t, err)
+		t.Cleanup(func() { conn.NetConn().Close() })
+		_, _ = conn.Write(frames.Bytes()) // the node may close the connection
+	}
 }
 
 // crowdClient sends requests to one node, over a connection of its own.

@@ -3,9 +3,11 @@
 package connlimit
 
 import (
+	"cmp"
 	"container/list"
 	"context"
 	"log/slog"
+	"math"
 	"net"
 	"net/http"
 	"sync"
@@ -41,15 +43,17 @@ type Limiter struct {
 	closedTotal  *prometheus.CounterVec
 	crowdedUntil atomic.Pointer[time.Time] // nil until the limit is first reached
 
-	mu       sync.Mutex
-	open     map[net.Conn]*connection
-	idle     list.List // of *connection, the longest idle first
-	streams  list.List // of *connection, the longest silent first
-	warnedAt time.Time
+	mu         sync.Mutex
+	open       map[net.Conn]*connection
+	idle       list.List // of *connection, the longest idle first
+	streams    list.List // of *connection, the longest silent first
+	freeMemory int64     // of Sizes.Memory
+	warnedAt   time.Time
 }
 
 type connection struct {
 	net.Conn
+	memory  int64      // bytes that it counts
 	queue   *list.List // idle, streams, or nil while it has another request
 	element *list.Element
 	since   time.Time // when it joined the queue
@@ -58,6 +62,7 @@ type connection struct {
 // New returns a Limiter with metrics.
 func New(sizes Sizes, reg prometheus.Registerer, log *slog.Logger) *Limiter {
 	l := &Limiter{max: sizes.Connections, log: log, open: map[net.Conn]*connection{}}
+	l.freeMemory = cmp.Or(sizes.Memory, math.MaxInt64)
 	l.Requests.max = sizes.RequestBytes
 	l.closedTotal = prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "todod_http_connections_closed_total",
@@ -140,8 +145,9 @@ func (l *Limiter) onStateChange(conn net.Conn, state http.ConnState) {
 	case http.StateIdle:
 		c.moveTo(&l.idle)
 	case http.StateClosed, http.StateHijacked:
-		c.moveTo(nil)
-		delete(l.open, conn)
+		if c != nil {
+			l.remove(c)
+		}
 	}
 }
 
@@ -152,8 +158,9 @@ func (l *Limiter) admit(conn net.Conn) {
 	}
 	startMeter(conn, &l.Requests)
 
+	c := &connection{Conn: conn, memory: memoryOf(conn)}
 	deadline := time.Now().Add(maxWait)
-	for !l.add(conn) {
+	for !l.add(c) {
 		isLate := time.Now().After(deadline)
 		if l.makeRoom(isLate) {
 			continue
@@ -168,12 +175,12 @@ func (l *Limiter) admit(conn net.Conn) {
 }
 
 // add counts a new connection, unless the server is at its limit.
-func (l *Limiter) add(conn net.Conn) bool {
+func (l *Limiter) add(c *connection) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if len(l.open) < l.max {
-		c := &connection{Conn: conn}
-		l.open[conn] = c
+	if len(l.open) < l.max && c.memory <= l.freeMemory {
+		l.open[c.Conn] = c
+		l.freeMemory -= c.memory
 		c.moveTo(&l.idle)
 		return true
 	}
@@ -252,6 +259,7 @@ func (l *Limiter) takeStream() *connection {
 func (l *Limiter) remove(c *connection) *connection {
 	c.moveTo(nil)
 	delete(l.open, c.Conn)
+	l.freeMemory += c.memory
 	return c
 }
 

@@ -50,9 +50,9 @@ func startMeter(conn net.Conn, requests *Requests) {
 	c.requests = requests
 	c.hold.Client = c
 	c.copies = copiesOfHeader
-	secure, hasTLS := conn.(*tls.Conn)
+	_, hasTLS := conn.(*tls.Conn)
 	c.isPlain = !hasTLS
-	if hasTLS && secure.ConnectionState().NegotiatedProtocol == "h2" {
+	if isHTTP2(conn) {
 		c.copies = copiesOfHTTP2Header
 	}
 	c.expectHeader(true)

@@ -12,9 +12,9 @@ import (
 func TestSizesFollowTheMemoryLimit(t *testing.T) {
 	for limit, want := range map[int64]Sizes{
 		0:             {Connections: 10_000, HTTP2Streams: 250, RequestBytes: 256 << 20},
-		math.MaxInt64: {Connections: 10_000, HTTP2Streams: 250, RequestBytes: 256 << 20},
-		192 << 20:     {Connections: 2048, HTTP2Streams: 128, RequestBytes: 48 << 20},
-		1:             {Connections: 682, HTTP2Streams: 100, RequestBytes: 16 << 20},
+		math.MaxInt64: {Connections: 10_000, Memory: math.MaxInt64, HTTP2Streams: 250, RequestBytes: 256 << 20},
+		192 << 20:     {Connections: 2048, Memory: 192 << 20, HTTP2Streams: 128, RequestBytes: 48 << 20},
+		1:             {Connections: 682, Memory: 64 << 20, HTTP2Streams: 100, RequestBytes: 16 << 20},
 	} {
 		want.Connections = min(want.Connections, spareDescriptors())
 		if got := SizesFor(limit); got != want {
