@@ -71,6 +71,10 @@ func TestRequests(t *testing.T) {
 			_, _, err := c.RuleOccurrences(ctx, Occurrence{Date: "2030-01-31", TZ: "UTC"}, "FREQ=DAILY", "done", ReadOptions{})
 			return err
 		}, `GET /v1/occurrences?date=2030-01-31&repeat=FREQ%3DDAILY&repeat_from=done&tz=UTC`},
+		{func() error {
+			_, err := c.FindOccurrences(ctx, OccurrencesQuery{Entries: []EntryName{{"bob", 3}}, From: "2030-01-01", To: "2030-01-31"}, "UTC")
+			return err
+		}, `POST /v1/occurrences?tz=UTC {"entries":[{"list":"bob","id":3}],"from":"2030-01-01","to":"2030-01-31"}`},
 		{func() error { _, _, err := c.History(ctx, "bob", 3, 0, "", ReadOptions{}); return err }, `GET /v1/lists/bob/entries/3/history`},
 		{func() error { _, _, err := c.Activity(ctx, "bob", "eve", 5, "", ReadOptions{}); return err }, `GET /v1/lists/bob/activity?by=eve&limit=5`},
 		{func() error { _, _, err := c.Undo(ctx, 42, WriteOptions{}); return err }, `POST /v1/undo {"rev":42}`},

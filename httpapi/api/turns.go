@@ -54,6 +54,43 @@ func (c *Client) RuleOccurrences(ctx context.Context, first Occurrence, rule, fr
 	return read[Occurrences](ctx, c, "/v1/occurrences", v, opt)
 }
 
+// OccurrencesQuery is the body of POST /v1/occurrences: up to 100 entries, and up to 125 days from From to To.
+type OccurrencesQuery struct {
+	Entries []EntryName `json:"entries"`
+	From    string      `json:"from"`
+	To      string      `json:"to"`
+}
+
+// EntryName names an entry of a list.
+type EntryName struct {
+	List string `json:"list"`
+	ID   uint64 `json:"id"`
+}
+
+// FoundOccurrences has the next dates of several entries.
+type FoundOccurrences struct {
+	Entries []EntryOccurrences `json:"entries"`
+}
+
+// EntryOccurrences has the next dates of one of several entries.
+type EntryOccurrences struct {
+	List        string       `json:"list"`
+	ID          uint64       `json:"id"`
+	Rev         uint64       `json:"rev"`
+	Occurrences []Occurrence `json:"occurrences"`
+}
+
+// FindOccurrences is Occurrences for several entries and a range of days. The dates of each entry go on to the first one after
+// that range. An entry that does not exist is left out.
+func (c *Client) FindOccurrences(ctx context.Context, q OccurrencesQuery, zone string) (FoundOccurrences, error) {
+	path := "/v1/occurrences"
+	if zone != "" {
+		path += "?tz=" + url.QueryEscape(zone)
+	}
+	out, _, err := write[FoundOccurrences](ctx, c, http.MethodPost, path, q, WriteOptions{})
+	return out, err
+}
+
 // ReopenEntry takes back the last completion of an entry that repeats, which restores its date and its turn. completed is
 // Entry.Completed. It fails with CodeConflict if the entry was completed, reopened, rescheduled or assigned since, and with CodeGone
 // if its history lacks the completion.

@@ -48,6 +48,13 @@ func (d *day) lateChanges() {
 		d.t.Errorf("a monthly repeat from 31 January has the dates %s, want 31 March first", unsaved)
 	}
 	d.sendOK("GET", "/v1/occurrences?date=2431-01-31&repeat=FREQ%3DDAILY&repeat_from=done", "")
+	days := fmt.Sprintf(`{"entries":[{"list":%q,"id":1}],"from":"2432-01-01","to":"2432-01-31"}`, d.list("late"))
+	for _, level := range []string{"linearizable", "auto", "stale"} {
+		found := decoded[api.FoundOccurrences](d.walk, d.sendOK("POST", "/v1/occurrences?tz=UTC&consistency="+level, days))
+		if level == "linearizable" && found.Entries[0].Occurrences[0].Date != "2432-01-01" {
+			d.t.Errorf("a daily repeat has the dates %+v in January, want the 1st first", found)
+		}
+	}
 	d.send(409, "POST", cat+"/hand-over", `{"assignee":"ann"}`) // the cluster has no accounts
 	batch(409, "hand_over", `,"assignee":"ann"`)
 
