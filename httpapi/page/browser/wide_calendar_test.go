@@ -154,10 +154,10 @@ func TestMonthNamesItsToDos(t *testing.T) {
 		waitStored(t, node, "home", "date", strings.Join([]string{on(9), on(10), on(10), on(17), day(1), on(17)}, "|"))
 		waitStored(t, node, "home", "time", "07:00|<nil>|09:00|19:00|20:00|21:00")
 	})
-	b.step(t, "on a phone, a later date makes no dot", func(t *testing.T) {
+	b.step(t, "on a phone, a later date makes a grey dot", func(t *testing.T) {
 		b.size(390, 844, "light")
-		for n, want := range map[int]string{9: "1", 10: "2", 11: "0"} {
-			b.expect("dots", query(cellOf(on(n)))+`.querySelectorAll(".dot").length`, want)
+		for n, want := range map[int]string{9: "false", 10: "false,false,true", 11: "true"} {
+			b.expect("grey dots", "[..."+query(cellOf(on(n)))+`.querySelectorAll(".dot")].map((e) => e.matches(".again"))`, want)
 		}
 	})
 }

@@ -10,9 +10,11 @@ import (
 // actions are what people do with the list. Each does nothing if the screen offers no chance. One that is listed twice is twice as likely.
 var actions = []func(s *story, p *person, sees screen){
 	(*story).add, (*story).add, (*story).tickChore, (*story).tickChore, (*story).tickChore, (*story).tickTodo,
-	(*story).edit, (*story).edit, (*story).edit, (*story).edit, (*story).edit,
+	(*story).edit, (*story).edit, (*story).edit, (*story).edit, (*story).edit, (*story).tag, (*story).tag,
 	(*story).addSection, (*story).moveSection, (*story).renameSection,
 }
+
+var tags = []string{"car", "garden", "shop"}
 
 // make lets a page make a change, and notes what it must do when it reaches the node. It returns the screen after the change.
 func (s *story) make(p *person, command string, args object, arrive func(a *answer)) screen {
@@ -53,6 +55,10 @@ func (s *story) add(p *person, sees screen) {
 	default:
 		line, t.instant = line+" tomorrow "+at.Format("3:04pm"), at
 	}
+	if s.rand.IntN(3) == 0 {
+		t.tags = []string{pick(s, tags)}
+		line += " #" + t.tags[0]
+	}
 	t.section = s.called[in]
 	s.make(p, "add", object{"value": line, "section": in}, func(*answer) { s.todos[t.name] = t })
 }
@@ -66,17 +72,39 @@ func (s *story) tickChore(p *person, sees screen) {
 
 func (s *story) tickTodo(p *person, sees screen) { s.tick(p, slices.DeleteFunc(sees.Todos, isChore)) }
 
+// tick ticks one of some rows. A chore may show the occurrence after a tick that still waits. If others have brought it to that
+// very date meanwhile, the second tick counts.
 func (s *story) tick(p *person, rows []row) {
-	if len(rows) > 0 {
-		saw, at := pick(s, rows), s.now.In(p.zone)
-		s.make(p, "tick", object{"name": saw.Name}, func(a *answer) {
-			t := s.todos[saw.Name]
-			if isChore(saw) && !t.completed.Equal(saw.Completed.Truncate(stepUnit)) {
-				s.checkTold(p, a, false)
-			}
-			t.tick(saw, at)
-		})
+	if len(rows) == 0 {
+		return
 	}
+	saw, at := pick(s, rows), s.now.In(p.zone)
+	followsOwnTick := slices.Contains(p.ticked, saw.Name)
+	p.ticked = append(p.ticked, saw.Name)
+	s.make(p, "tick", object{"name": saw.Name}, func(a *answer) {
+		t := s.todos[saw.Name]
+		if followsOwnTick && t.row(at.Location()).When == saw.When {
+			saw.Completed = t.completed
+		}
+		if isChore(saw) && !t.completed.Equal(saw.Completed.Truncate(stepUnit)) {
+			s.checkTold(p, a, false)
+		}
+		t.tick(saw, at)
+	})
+}
+
+// tag adds a tag to one of the first rows, or removes it. That never needs a question.
+func (s *story) tag(p *person, sees screen) {
+	slices.SortFunc(sees.Todos, func(a, b row) int { return strings.Compare(a.Name, b.Name) })
+	if len(sees.Todos) == 0 {
+		return
+	}
+	saw, tag := pick(s, sees.Todos[:min(len(sees.Todos), 5)]), pick(s, tags)
+	command := "addTag"
+	if slices.Contains(saw.Tags, tag) {
+		command = "removeTag"
+	}
+	s.make(p, command, object{"name": saw.Name, "value": tag}, func(*answer) { s.todos[saw.Name].setTag(tag, command == "addTag") })
 }
 
 // edit changes one of the first rows, so that people often change the same field.

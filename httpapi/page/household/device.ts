@@ -6,7 +6,8 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { due } from "../src/base/dates.ts";
 import type { Entry, InitialData } from "../src/base/types.ts";
 import { changedBy } from "../src/data/changed_by.ts";
-import { blockedChanges, type Change, dequeue, entries, findEntry, outcomeHandlers, pending, quickAdd } from "../src/data/changes.ts";
+import { blockedChanges, type Change, dequeue, editList, entries, findEntry, guesses, outcomeHandlers, pending, quickAdd } from "../src/data/changes.ts";
+import { keepLaterDates } from "../src/data/later_dates.ts";
 import { discard, outbox, post, startOutbox, targetOf } from "../src/data/outbox.ts";
 import { fullyLoaded } from "../src/data/store.ts";
 import { connected } from "../src/data/stream.ts";
@@ -14,7 +15,7 @@ import { canReopen, caseless, indexOf } from "../src/data/suggestions.ts";
 import { initData, synchronize } from "../src/data/sync.ts";
 import { deleteDone } from "../src/data/whole_list.ts";
 import { reopenSuggestion } from "../src/screens/reopen_suggestion.ts";
-import { complete, setFields } from "../src/ui/actions.ts";
+import { complete, moveToList, setFields, takeBack } from "../src/ui/actions.ts";
 import { saveWhens } from "../src/ui/schedule.ts";
 import { addSection, moveSection, renameSection, sectionNames } from "../src/ui/section_edits.ts";
 import { readWhens } from "../src/ui/when_words.ts";
@@ -26,7 +27,7 @@ const shop = list.replace("home", "shop");
 /** nameOf returns the first word of a title. A line that was typed offline still has its date in the title. */
 const nameOf = (e?: Entry) => e?.title.split(" ")[0];
 const open = () => entries().filter((e) => e.list === list && !e.done);
-const todo = (name: string) => open().find((e) => nameOf(e) === name);
+const todo = (name: string) => entries().find((e) => !e.done && nameOf(e) === name);
 const items = () => entries().filter((e) => e.list === shop);
 
 /** The messages about changes that had no effect, by the number of the change. */
@@ -54,14 +55,15 @@ function question(c: Change) {
 }
 
 function screen() {
-  const todos = open().map((e) => {
-    const { day, time } = due(e);
-    return { name: nameOf(e), when: `${day} ${time}`.trim(), notes: e.notes, assignee: e.assignee, section: e.section, completed: e.completed };
-  });
+  const whenOf = (e: Entry) => `${due(e).day} ${due(e).time}`.trim();
+  const todos = open().map((e) => ({ name: nameOf(e), when: whenOf(e), notes: e.notes, assignee: e.assignee, section: e.section, tags: e.tags, completed: e.completed }));
+  const inAllLists = entries().filter((e) => !e.done);
+  const knowsDates = inAllLists.every((e) => !e.repeat || guesses.afterTick(e));
+  const alone = { open: inAllLists.map((e) => ({ list: e.list, name: nameOf(e), when: whenOf(e) })), knowsDates };
   const waiting = pending().map((c) => c.n);
   const stuckComments = outbox().filter((w) => w.stuck).length;
   const shopping = { items: items().toSorted((a, b) => a.id - b.id), confirmed, comments: outbox().length - stuckComments, stuckComments };
-  return { ...shopping, cut: requestsLeft < 0, connected: connected(), loaded: fullyLoaded(), todos, sections: sectionNames(list), waiting, questions: blockedChanges().map(question), told };
+  return { ...shopping, ...alone, cut: requestsLeft < 0, connected: connected(), loaded: fullyLoaded(), todos, sections: sectionNames(list), waiting, questions: blockedChanges().map(question), told };
 }
 
 const blocked = (n: number) => blockedChanges().find((c) => c.n === n);
@@ -77,6 +79,14 @@ function putOnList({ name }): void {
 /** typeWhen does what the When sheet does with a text. */
 const typeWhen = async (e: Entry, text: string) => saveWhens([e], await readWhens(text, [due(e)]));
 
+/** correct replaces the second word of a title, as its row shows it. */
+function correct({ name, value }): void {
+  const [, , ...rest] = todo(name).title.split(" ");
+  setFields([todo(name)], { title: [name, value, ...rest].join(" ") });
+}
+
+const setTags = (name: string, change: (tags: string[]) => string[]) => setFields([todo(name)], { tags: [...new Set(change(todo(name).tags ?? []))].sort() });
+
 /** The commands. Each change goes through the function that the page's own control calls. */
 const commands = {
   look() {},
@@ -84,6 +94,15 @@ const commands = {
   add: ({ value, section }) => quickAdd({ list, text: value, literal: [], shown: { title: value }, section: section || undefined }),
   tick: ({ name }) => complete([todo(name)]),
   edit: ({ name, field, value }) => (field === "when" ? typeWhen(todo(name), value) : setFields([todo(name)], { [field]: value })),
+  addTo: ({ list, value }) => quickAdd({ list, text: value, literal: [], shown: { title: value } }),
+  addSubtask: ({ name, value }) => quickAdd({ list: todo(name).list, text: value, literal: [], shown: { title: value }, parent: todo(name).id }),
+  correct,
+  addTag: ({ name, value }) => setTags(name, (tags) => [...tags, value]),
+  removeTag: ({ name, value }) => setTags(name, (tags) => tags.filter((tag) => tag !== value)),
+  takeBack: ({ name }) => takeBack(todo(name)),
+  move: ({ name, list }) => moveToList([todo(name)], list),
+  addList: ({ list }) => editList({ op: "add", list }, list),
+  deleteList: ({ list }) => editList({ op: "delete", list }, list),
   addSection: ({ name }) => addSection(list, name),
   moveSection: ({ name, by }) => moveSection(list, name, by),
   renameSection: ({ name, value }) => renameSection(list, name, value),
@@ -110,6 +129,7 @@ stores.picture.shell ??= await embedded("/shell");
 initData(start);
 await new Promise<void>((subscribed) => void synchronize(start, { inBackground: () => false, onItem() {}, subscribed }));
 await startOutbox();
+await keepLaterDates();
 
 for await (const line of createInterface({ input: process.stdin })) {
   const command = JSON.parse(line);

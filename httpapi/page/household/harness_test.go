@@ -56,6 +56,7 @@ type person struct {
 	closed       bool // the app
 	basket       basket
 	queue        []change // made, and not yet at the node
+	ticked       []string // the names of the to-dos that those changes tick
 
 	page   *exec.Cmd
 	in     io.WriteCloser
@@ -78,10 +79,17 @@ type screen struct {
 	Confirmed     map[int64]bool // the changes that the page has reported as stored
 	Comments      int            // that wait to be sent
 	StuckComments int
+
+	Open       []place // of all lists
+	KnowsDates bool    // the page has the later dates of all repeats
 }
+
+// place is an open to-do of any list.
+type place struct{ List, Name, When string }
 
 type row struct {
 	Name, When, Notes, Assignee, Section string
+	Tags                                 []string
 	Completed                            time.Time
 }
 

@@ -1,5 +1,6 @@
 // Package household_test runs the page's own queue and merge code against a real node. Three people share chores and a shopping list.
-// They go offline, travel and close the app, while the test clock passes midnights and a clock change. `make household` runs it.
+// They go offline, travel and close the app, while the test clock passes midnights and a clock change.
+// A second kind of story compares a device that is offline with one that is online. `make household` runs both.
 //
 // A seed decides the story. TESTSEED=n repeats one, and HOUSEHOLD_STORIES=n sets how many seeds follow it.
 package household_test
@@ -104,21 +105,35 @@ func (s *story) zone(name string) *time.Location {
 	return zone
 }
 
+// wakeUp starts the node at six in the morning of the first day, and returns that day.
+func (s *story) wakeUp() (today string) {
+	today = pick(s, firstDays)
+	var err error
+	s.now, err = time.ParseInLocation(minute, today+" 06:00", s.zone(zones[0]))
+	s.must(err)
+	s.startNode()
+	return today
+}
+
+// welcome makes the account of a person who lives in a zone.
+func (s *story) welcome(name, zone string) *person {
+	p := &person{name: name, list: "ann/home", zone: s.zone(zone), online: true}
+	p.basket.added = map[int64]*item{}
+	s.people = append(s.people, p)
+	var invited struct{ Link string }
+	s.call(s.people[0], "POST", "/v1/people", object{"name": name}, &invited)
+	_, code, _ := strings.Cut(invited.Link, "#")
+	s.call(p, "POST", "/v1/welcome", object{"code": code, "password": "correct horse battery staple"}, nil)
+	s.call(p, "PATCH", "/v1/preferences", object{"tz": zone, "default_remind": "PT0S"}, nil)
+	return p
+}
+
 // moveIn makes the accounts, and the shared list with three sections and three chores.
 func (s *story) moveIn() {
-	home, today := s.zone(zones[0]), pick(s, firstDays)
-	morning, err := time.ParseInLocation(minute, today+" 07:00", home)
-	s.must(err)
-	s.now = morning.Add(-time.Hour)
-	s.startNode()
+	today := s.wakeUp()
+	morning := s.now.Add(time.Hour)
 	for i, name := range names {
-		s.people = append(s.people, &person{name: name, list: "ann/home", zone: s.zone(zones[i]), online: true})
-		s.people[i].basket.added = map[int64]*item{}
-		var invited struct{ Link string }
-		s.call(s.people[0], "POST", "/v1/people", object{"name": name}, &invited)
-		_, code, _ := strings.Cut(invited.Link, "#")
-		s.call(s.people[i], "POST", "/v1/welcome", object{"code": code, "password": "correct horse battery staple"}, nil)
-		s.call(s.people[i], "PATCH", "/v1/preferences", object{"tz": zones[i], "default_remind": "PT0S"}, nil)
+		s.welcome(name, zones[i])
 	}
 	ann := s.people[0]
 	ann.list = "home"
@@ -260,7 +275,7 @@ func (s *story) deliver(p *person) {
 			s.fail("a change of %s was refused without need: %s", p.name, a.told)
 		}
 	}
-	p.queue = nil
+	p.queue, p.ticked = nil, nil
 	if len(a.questions) > 0 {
 		s.fail("%s was asked without need: %+v", p.name, a.questions)
 	}

@@ -18,6 +18,7 @@ type section struct {
 type todo struct {
 	name, notes, assignee string
 	section               *section
+	tags                  []string  // sorted
 	date                  string    // if it has no time of day
 	instant               time.Time // if it has one
 	done                  bool
@@ -73,6 +74,7 @@ func (c *section) String() string {
 // row returns the to-do as a person in a zone must see it.
 func (t *todo) row(zone *time.Location) row {
 	r := row{Name: t.name, When: t.date, Notes: t.notes, Assignee: t.assignee, Section: t.section.String(), Completed: t.completed}
+	r.Tags = t.tags
 	if !t.instant.IsZero() {
 		r.When = t.instant.In(zone).Format(minute)
 	}
@@ -85,7 +87,7 @@ func (r row) field(name string) string {
 
 // String omits what is below the length of a step, because the node's clock runs on during one.
 func (r row) String() string {
-	text := fmt.Sprintf("%s due %q, notes %q, assignee %q, section %q", r.Name, r.When, r.Notes, r.Assignee, r.Section)
+	text := fmt.Sprintf("%s due %q, notes %q, assignee %q, section %q, tags %q", r.Name, r.When, r.Notes, r.Assignee, r.Section, r.Tags)
 	if !r.Completed.IsZero() {
 		text += ", ticked " + r.Completed.Truncate(stepUnit).UTC().Format(minute) + " UTC"
 	}
@@ -123,6 +125,15 @@ func (t *todo) tick(saw row, at time.Time) {
 	}
 	if t.completed, t.done = at, t.next == nil; !t.done {
 		t.next(t, at)
+	}
+}
+
+// setTag adds or removes a tag, whatever others have done to the other tags.
+func (t *todo) setTag(tag string, has bool) {
+	t.tags = slices.DeleteFunc(t.tags, func(other string) bool { return other == tag })
+	if has {
+		t.tags = append(t.tags, tag)
+		slices.Sort(t.tags)
 	}
 }
 

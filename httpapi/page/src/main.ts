@@ -82,6 +82,7 @@ function show(start: InitialData): Promise<unknown> {
     preloadDetails();
     deleteOldDrafts();
     import("./screens/attention.ts").then((m) => m.speakUp(followers), () => {});
+    import("./data/later_dates.ts").then((m) => m.keepLaterDates(), () => {});
     import("./screens/updates.ts").then((m) => m.followUpdates(start), () => {});
   });
   navigator.serviceWorker?.register(policy?.createScriptURL("/sw.js") ?? "/sw.js").catch(() => {}); // the page works without it

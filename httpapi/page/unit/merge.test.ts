@@ -13,6 +13,8 @@ const cases: [name: string, mine: Fields, theirs: Fields, send: Fields, ask: Fie
   ["one of two fields", { title: "Mow twice", priority: 2 }, { title: "Rake" }, { priority: 2 }, { title: "Mow twice" }],
   ["a schedule conflicts as a whole", { date: "2030-03-02", time: "11:00" }, { date: "2030-03-05" }, {}, { date: "2030-03-02", time: "11:00" }],
   ["empty equals missing", { tags: [], notes: "" }, { tags: undefined }, {}, {}],
+  ["tags merge as sets", { tags: ["spring"] }, { tags: ["garden", "tom"] }, { tags: ["spring", "tom"] }, {}],
+  ["a tag that they removed stays away", { tags: ["garden", "spring"] }, { tags: [] }, { tags: ["spring"] }, {}],
   ["both completed it", { done: true }, { done: true }, {}, {}],
 ];
 

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type Change, type Edit, followed, inEffect, listsOf, overlayEntries, overlayLists, planBatch, references, withIds, withSection } from "../src/data/queue.ts";
+import { overlayEntries, overlayLists } from "../src/data/overlay.ts";
+import { type Change, type Edit, followed, inEffect, listsOf, planBatch, references, untilDeletion, withIds, withSection } from "../src/data/queue.ts";
 import type { Entry, List } from "../src/base/types.ts";
 
 const todo = (list: string, id: number, title: string, more: Partial<Entry> = {}): Entry => ({ list, id, title, done: false, rev: 1, ...more });
@@ -13,6 +14,9 @@ const plain = (value: unknown) => JSON.parse(JSON.stringify(value));
 const stored = [todo("home", 1, "Trip"), todo("home", 2, "Pack", { parent: 1 }), todo("home", 3, "Milk", { uid: "k9" }), todo("work", 3, "Report")];
 const rename = (list: string, id: number, uid?: string): Edit => ({ op: "patch", list, id, uid, set: { title: "New" } });
 const remove: Edit = { op: "delete", list: "home", id: 1 };
+const deleteHome = change(1, { whole: { op: "delete", list: "home" } });
+const addHome = change(2, { whole: { op: "add", list: "home" } });
+const restoreHome = change(3, { whole: { op: "restore", list: "home", as: "old" } });
 
 const shown: [name: string, queue: Change[], want: string][] = [
   ["nothing waits", [], "home/1 Trip, home/2 Pack, home/3 Milk, work/3 Report"],
@@ -26,11 +30,49 @@ const shown: [name: string, queue: Change[], want: string][] = [
   ["an undo whose change is stored already", [change(2, { undo: "k1", before: [todo("home", 4, "Jam")] })], "home/1 Trip, home/2 Pack, home/3 Milk, work/3 Report, home/4 Jam"],
   ["a blocked deletion", [{ ...edits(1, remove), stuck: "no" }], "home/1 Trip, home/2 Pack, home/3 Milk, work/3 Report"],
   ["a moved to-do does not take the id of another", [edits(1, { op: "move", list: "home", id: 3, to: "work", as: -5 }), edits(2, rename("work", -5))], "home/1 Trip, home/2 Pack, work/3 Report, work/-5 New"],
-  ["a deleted list", [change(1, { whole: { op: "delete", list: "home" } })], "work/3 Report"],
+  ["a deleted list", [deleteHome], "work/3 Report"],
+  ["a list that is made again", [deleteHome, addHome, typed(7, "Tea")], "work/3 Report, home/-7 Tea"],
+  ["a list that is put back beside it", [deleteHome, addHome, typed(7, "Tea"), restoreHome], "work/3 Report, home/-7 Tea, old/1 Trip, old/2 Pack, old/3 Milk"],
+  ["a move before the deletion of its list", [edits(1, { op: "move", list: "home", id: 3, to: "work", as: -5 }), deleteHome], "work/3 Report, work/-5 Milk"],
 ];
 for (const [name, queue, want] of shown) {
   test(`shown: ${name}`, () => assert.equal(overlayEntries(stored, inEffect(queue)).entries.map((e) => `${e.list}/${e.id} ${e.title}`).join(", "), want));
 }
+
+test("a move takes its subtasks along", () => {
+  const { entries } = overlayEntries(stored, [edits(1, { op: "move", list: "home", id: 1, to: "work", as: -5 })]);
+  const pack = entries.filter((e) => e.title === "Pack").map((e) => `${e.list} below ${e.parent}`);
+  assert.deepEqual(pack, ["work below -5"]);
+});
+
+test("a waiting tick shows the next occurrence, with open steps", () => {
+  const chore = [todo("home", 1, "Bins", { date: "2030-03-01", repeat: "FREQ=WEEKLY" }), todo("home", 2, "Bag", { parent: 1, date: "2030-02-28", done: true })];
+  const tick: Edit = { op: "patch", list: "home", id: 1, set: { done: true }, next: { date: "2030-03-08" } };
+  const { entries } = overlayEntries(chore, [edits(1, tick)]);
+  assert.deepEqual(entries.map((e) => [e.date, e.done]), [["2030-03-08", false], ["2030-03-07", false]]);
+});
+
+test("only the guessed day of an unread line follows today", () => {
+  const dateOf = (shown: object) => {
+    const line = { list: "home", text: "Call friday", literal: [], day: "2030-03-01", shown: { date: "2030-03-01", ...shown } };
+    return overlayEntries([], [change(1, { typed: line })], "2030-03-02").entries[0].date;
+  };
+  assert.deepEqual([{}, { title: "Call" }, { date: "2030-02-27" }].map(dateOf), ["2030-03-02", "2030-03-01", "2030-02-27"]);
+});
+
+test("a deleted list waits in the trash until it is put back", () => {
+  const idsAfter = (...changes: Change[]) => {
+    const { all, deleted } = overlayLists(new Map([list("home", "a")]), changes);
+    return plain({ all: [...all.values()].map((l) => [l.name, l.id]), deleted: deleted.map((l) => l.id) });
+  };
+  assert.deepEqual(idsAfter(deleteHome, addHome), { all: [["home", null]], deleted: ["a"] });
+  assert.deepEqual(idsAfter(deleteHome, addHome, restoreHome), { all: [["home", null], ["old", "a"]], deleted: [] });
+});
+
+test("after a deletion, the name means another list", () => {
+  const before = typed(0, "Jam");
+  assert.deepEqual(untilDeletion([before, deleteHome, addHome, typed(7, "Tea")], "home"), [before, deleteHome]);
+});
 
 const shownLists: [name: string, change: Change, want: string][] = [
   ["a new list", change(1, { whole: { op: "add", list: "shed" } }), "home, shed"],
@@ -42,7 +84,7 @@ const shownLists: [name: string, change: Change, want: string][] = [
 for (const [name, c, want] of shownLists) {
   test(`lists: ${name}`, () => {
     const before = new Map([list("home")]);
-    assert.equal([...overlayLists(before, [c]).values()].map((l) => `${l.name} ${l.title ?? ""}`.trim()).join(", "), want);
+    assert.equal([...overlayLists(before, [c]).all.values()].map((l) => `${l.name} ${l.title ?? ""}`.trim()).join(", "), want);
     assert.deepEqual(before, new Map([list("home")]));
   });
 }

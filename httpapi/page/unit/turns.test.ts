@@ -2,7 +2,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { merge } from "../src/base/merge.ts";
 import type { Entry, List } from "../src/base/types.ts";
-import { type Change, type Edit, type ListEdit, isLate, listRequest, overlayEntries, overlayLists, planBatch } from "../src/data/queue.ts";
+import { overlayEntries, overlayLists } from "../src/data/overlay.ts";
+import { type Change, type Edit, type ListEdit, isLate, listRequest, planBatch } from "../src/data/queue.ts";
 import { exchanged, swapsWith, turnOrder } from "../src/data/turn_order.ts";
 import { swapped } from "../src/data/turns.ts";
 
@@ -59,7 +60,7 @@ const up: ListEdit = { ...frozen, listing: { name: "Frozen", before: "Fridge" } 
 
 test("waiting changes of sections are shown on the current order", () => {
   const shop: List = { name: "shop", entries: 0, open: 0, rev: 1, sections: ["Fridge", "Drinks"] };
-  const shown = (...all: ListEdit[]) => overlayLists(new Map([["shop", shop]]), all.map((whole) => change({ whole }))).get("shop")?.sections;
+  const shown = (...all: ListEdit[]) => overlayLists(new Map([["shop", shop]]), all.map((whole) => change({ whole }))).all.get("shop")?.sections;
   assert.deepEqual(shown(frozen), ["Fridge", "Drinks", "Frozen"]);
   assert.deepEqual(shown(frozen, up), ["Frozen", "Fridge", "Drinks"]);
   assert.deepEqual(shown(up), ["Fridge", "Drinks"]);

@@ -20,6 +20,13 @@ export function oldValues(e: Entry, set: Fields): Fields {
   return Object.fromEntries(names.map((name) => [name, e[name]])) as Fields;
 }
 
+/** mergedTags adds to the current tags those that a change has added, and removes those that it has removed. */
+function mergedTags(current: string[] = [], set: string[], old: string[] = []): string[] {
+  const kept = current.filter((tag) => set.includes(tag) || !old.includes(tag));
+  const added = set.filter((tag) => !old.includes(tag));
+  return [...new Set([...kept, ...added])].sort();
+}
+
 interface Merged {
   set: Fields; // the fields to send
   conflict: Fields; // the fields that both sides changed, with the local values
@@ -34,6 +41,10 @@ export function merge(current: Entry, set: Fields, old: Fields, occurrence?: str
   if (set.done && (occurrence === undefined ? old.date !== undefined && !same(current.date, old.date) : !same(current.completed, occurrence))) {
     const { done: _, ...rest } = set;
     set = rest; // this occurrence was completed elsewhere
+  }
+  if (set.tags) {
+    set = { ...set, tags: mergedTags(current.tags, set.tags, old.tags) };
+    old = { ...old, tags: current.tags }; // so they never conflict
   }
   const conflicts = (name: Name) => name in set && !same(current[name], old[name]) && !same(current[name], set[name]);
   const inConflict = [scheduleFields, turnFields].filter((unit) => unit.some(conflicts)).flat();

@@ -1,4 +1,4 @@
-// The later days of simple repeats, for the calendar. Only a node works out the others.
+// What a repeat shows of itself: whether it is postponed, and whether it skips months. Only a node works out its dates.
 
 import type { Entry } from "./types.ts";
 
@@ -55,29 +55,4 @@ export function firstSkipped(e: Entry): string {
     if (needed > lengthOf(month) && (!months || months.includes(inYear))) return day;
   }
   return "";
-}
-
-/**
- * repeatsOn returns a test for the days after first on which a rule of RFC 5545 repeats. It knows daily and weekly rules, and
- * monthly ones on one day of the month. For any other rule, and for one with COUNT, the test is always false.
- */
-export function repeatsOn(rule: string, first: string): (day: string) => boolean {
-  const named = rule.replace(/=28,(?:29,)?(?:30,)?(\d+);BYSETPOS=-1/, "=$1"); // that day, or the last of a shorter month
-  const { FREQ, INTERVAL = "1", BYDAY, BYMONTHDAY, UNTIL = "99999999", ...rest } = partsOf(named);
-  const own = Number(BYMONTHDAY ?? first.slice(8));
-  const start = numberOf(first);
-  const isStep = (distance: number): boolean => distance % Number(INTERVAL) === 0;
-  const isWeekday = (n: number): boolean => (BYDAY ?? weekdays[start % 7]).split(",").includes(weekdays[n % 7]);
-  const fits = (day: string, n: number): boolean => {
-    if (FREQ === "MONTHLY" && !BYDAY) {
-      const last = lengthOf(monthOf(day));
-      const wanted = own < 0 ? last + 1 + own : named === rule ? own : Math.min(own, last);
-      return isStep(monthOf(day) - monthOf(first)) && Number(day.slice(8)) === wanted;
-    }
-    if (BYMONTHDAY) return false;
-    if (FREQ === "DAILY") return isStep(n - start) && (!BYDAY || isWeekday(n));
-    return FREQ === "WEEKLY" && isStep(Math.floor(n / 7) - Math.floor(start / 7)) && isWeekday(n);
-  };
-  const isSimple = Object.keys(rest).length === 0;
-  return (day) => isSimple && day > first && day.replaceAll("-", "") <= UNTIL.slice(0, 8) && fits(day, numberOf(day));
 }

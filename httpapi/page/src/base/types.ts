@@ -36,6 +36,7 @@ export interface Entry extends Fields {
   added_by?: string;
   instead_of?: string;
   created?: string;
+  updated?: string;
   comment_count?: number;
   attachment_count?: number;
   x?: { ical_series?: { regular?: Fields; moved?: Record<string, Fields | undefined> } }; // clients may store anything in it

@@ -17,12 +17,15 @@ export interface Draft {
 const maxAge = 30 * 86_400_000; // ms; the field of a draft may be gone
 const keyInTab = (key: string): string => `draft ${untrack(signedInAs)} ${key}`; // as release 0.3.0 writes it
 
-/** draftKey names a field of a to-do. It stays the same when the to-do gets its id or its list gets another name. */
-export function draftKey(field: string, e: Entry): string {
-  const keyIn = (list: string): string => `${field} ${list}/${e.uid ?? e.id}`;
-  const byName = keyIn(e.list); // a new list has no id yet, and its drafts keep this key
-  return readDraft(byName) ? byName : keyIn(untrack(lists).get(e.list)?.id ?? e.list);
+/** listDraftKey names a field of a list. It stays the same when the list gets another name. */
+export function listDraftKey(field: string, list = "", suffix = ""): string {
+  const keyIn = (name: string): string => `${field} ${name}${suffix}`;
+  const byName = keyIn(list); // a new list has no id yet, and its drafts keep this key
+  return readDraft(byName) ? byName : keyIn(untrack(lists).get(list)?.id ?? list);
 }
+
+/** draftKey names a field of a to-do. It stays the same when the to-do gets its id or its list gets another name. */
+export const draftKey = (field: string, e: Entry): string => listDraftKey(field, e.list, `/${e.uid ?? e.id}`);
 
 /** The drafts that localStorage did not take, because it is blocked or full. */
 export const memory: Map<string, Draft | undefined> = new Map();

@@ -8,7 +8,7 @@ import { computed, each, effect, flush, h, icon, type Signal, setProp, signal, s
 import { byTime, dueByToday } from "../data/listed.ts";
 import { type RowItem, rowList } from "../ui/row.ts";
 import { fold } from "../ui/screen.ts";
-import { daysFrom, dueOn, isWide, laterOn } from "./calendar_days.ts";
+import { daysFrom, dueOn, isWide, laterOn, needLaterDates } from "./calendar_days.ts";
 import { dragBetweenDays } from "./calendar_drag.ts";
 import { monthGrid } from "./month_grid.ts";
 import { monthsText } from "./when_grid.ts";
@@ -119,6 +119,7 @@ export function week(scroller: HTMLElement, chosen: Signal<string>): Calendar {
   const turned = signal("");
   const first = (): string => turned() || today();
   const days = (): string[] => daysFrom(first(), 7);
+  needLaterDates(days);
   const turn = (by: number): void => {
     turned.set(by ? addDays(first(), 7 * by) : "");
     chosen.set(turned());

@@ -12,7 +12,7 @@ import { avatar } from "../ui/avatar.ts";
 import { withLinks } from "../ui/links.ts";
 import { listDot, rowEntries } from "../ui/row.ts";
 import { renderKeyed } from "../ui/screen.ts";
-import { daysFrom, dueOn, isWide, laterOn } from "./calendar_days.ts";
+import { daysFrom, dueOn, isWide, laterOn, needLaterDates } from "./calendar_days.ts";
 
 const maxDots = 4;
 const maxLines = 4; // of titles, with the line that counts the others
@@ -25,11 +25,15 @@ export interface Month {
   showChosen(): void; // scrolls to the rows of the chosen day
 }
 
-/** dots stands for the open to-dos of a day. Digits would read as dates. */
-function dots(todos: Entry[]): HTMLElement[] {
-  const all = todos.slice(0, todos.length > maxDots ? maxDots - 1 : maxDots).map((e) => listDot(() => e.list));
-  const props = { class: "day-dots", role: "img", "aria-label": t.toDo(todos.length) };
-  return todos.length ? [h("span", props, ...all, todos.length > maxDots && icon("plus"))] : [];
+/** dots stands for the open to-dos of a day, and in grey for the later dates of repeats. Digits would read as dates. */
+function dots(todos: Entry[], later: number): HTMLElement[] {
+  const count = todos.length + later;
+  const room = count > maxDots ? maxDots - 1 : count;
+  const dotAt = (_: unknown, i: number): HTMLElement =>
+    todos[i] ? listDot(() => todos[i].list) : h("i", { class: "dot again" });
+  const name = todos.length ? { role: "img", "aria-label": t.toDo(todos.length) } : {};
+  const all = Array.from({ length: room }, dotAt);
+  return count ? [h("span", { class: "day-dots", ...name }, ...all, count > room && icon("plus"))] : [];
 }
 
 /** titleLine returns a title that opens its to-do. It is no tab stop, because the keys reach the rows below the grid. */
@@ -85,8 +89,8 @@ function dayCell(day: string, month: Month, tabStop: () => string): HTMLElement 
   };
   const button = h("button", props, h("time", { datetime: day }, dayNumber(day)));
   if (!isWide()) {
-    const listsOf = (): string => JSON.stringify(open().map((e) => e.list));
-    renderKeyed(button.appendChild(h("span")), listsOf, () => dots(open()));
+    const listsOf = (): string => JSON.stringify([open().map((e) => e.list), laterOn(day).length]);
+    renderKeyed(button.appendChild(h("span")), listsOf, () => dots(open(), laterOn(day).length));
   }
   const onclick = (): void => month.chosen.set(day);
   const cell = { class: day.startsWith(month.shown()) ? "day" : "day other", "data-day": day, onclick };
@@ -105,6 +109,7 @@ export function monthGrid(month: Month): HTMLElement {
   const { shown, chosen } = month;
   const days = computed(() => daysOf(shown()));
   const tabStop = stable(() => (days().includes(chosen()) ? chosen() : days()[0]));
+  needLaterDates(days);
   const onkeydown = (event: KeyboardEvent): void => {
     const from = (event.target as Element).closest<HTMLElement>("[data-day]")?.dataset.day;
     if (!from || !steps[event.key] || event.altKey || event.ctrlKey || event.metaKey) return;

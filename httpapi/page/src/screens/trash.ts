@@ -7,7 +7,7 @@ import { editEntries, pendingDeletions } from "../data/changes.ts";
 import { listDot, listTitle } from "../ui/row.ts";
 import { commentCount } from "../ui/row_texts.ts";
 import { type ScreenSpec, emptyState, scroller } from "../ui/screen.ts";
-import { keyOf, lists, mayWrite, storedEntries } from "../data/store.ts";
+import { keyOf, lists, mayWrite, pendingListDeletions, storedEntries } from "../data/store.ts";
 import { toast } from "../ui/toast.ts";
 import { deletedListRows, goneRow } from "./trash_rows.ts";
 import "./trash.css";
@@ -68,7 +68,8 @@ export function screen(): ScreenSpec {
   });
   const empty = () => import("./empty_trash.ts").then((m) => m.emptyTrash(load)).catch((error) => toast(String(error)));
   rows.append(h("p", { class: "more trash-tools", hidden: () => deleted().length === 0 && !trash()?.length }, h("button", { class: "link", onclick: empty }, text.empty)));
-  rows.append(deletedListRows(deleted), list, emptyState(() => deleted().length > 0 || !trash() || shown().length > 0 || hasOlder(), () => text.none));
+  const shownLists = (): List[] => [...pendingListDeletions(), ...deleted()];
+  rows.append(deletedListRows(shownLists), list, emptyState(() => shownLists().length > 0 || !trash() || shown().length > 0 || hasOlder(), () => text.none));
   const isOffline = (): boolean => outage() === "offline";
   const older = h("button", { class: "link", onclick: loadOlder }, text.older);
   rows.append(h("p", { class: "trash-older", hidden: () => !hasOlder() || isOffline() }, older));

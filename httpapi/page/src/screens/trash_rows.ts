@@ -20,8 +20,11 @@ export function goneRow(title: string, deleted: string, button: HTMLElement, ...
 
 const rowKey = (l: List): string => `${l.name} ${l.rev} ${l.deleted}`;
 
-const isComingBack = (name: string): boolean =>
-  pending().some(({ whole }) => whole?.op === "restore" && whole.list === name);
+/** isComingBack reports whether a restore of a name waits, and no later deletion of it. */
+function isComingBack(name: string): boolean {
+  const ops = pending().flatMap(({ whole }) => (whole?.list === name ? whole.op : []));
+  return ops.lastIndexOf("restore") > ops.lastIndexOf("delete");
+}
 
 function listRow(l: List, hasNewer: () => boolean): Row<List> {
   const onclick = (event: MouseEvent): void => {

@@ -79,8 +79,13 @@ export function complete(open: Entry[]): void {
   if (all.length) editEntries(all.map((e) => [e, { set: { done: true } }]), all.length === 1 ? t.completed(all[0].title) : t.completedMany(all.length));
 }
 
-/** takeBack reverses the last completion of a repeating to-do, whoever made it. */
-export const takeBack = (e: Entry) => editEntries([[e, { op: "reopen", occurrence: e.completed }]], t.reopened(e.title));
+/** takeBack reverses the last completion of a repeating to-do, whoever made it. A tick that still waits is withdrawn. */
+export function takeBack(e: Entry): void {
+  const tick = lastTick(e);
+  const showsTick = tick && !tick.rev && tick.edits!.some(({ id, next }) => id === e.id && next?.date === actual(e).date);
+  if (showsTick) undo(tick.key);
+  else editEntries([[e, { op: "reopen", occurrence: e.completed }]], t.reopened(e.title));
+}
 
 /** skip moves a repeating to-do to its next date. */
 export const skip = (e: Entry) => editEntries([[e, { op: "skip", old: { date: e.date }, etag: e.etag }]], texts.skipped(e.title));
@@ -115,7 +120,7 @@ export function toggleDone(rows: Shown[]): void {
     const tick = lastTick(e);
     const withChildren = holds().has(rowKey(e)) && tick?.edits![0].id === e.id && tick.edits!.some((edit) => findEntry(edit.list, edit.id)?.parent === e.id);
     const shown = holds().get(rowKey(e))?.before.completed ?? "";
-    const advances = e.repeat && (!tick?.rev || (e.copy && tick.edits!.some((edit) => edit.id === e.id && edit.occurrence === shown)));
+    const advances = (e.repeat || e.line) && (!tick?.rev || (e.copy && tick.edits!.some((edit) => edit.id === e.id && edit.occurrence === shown)));
     if (!tick || !(withChildren || advances)) return !e.copy;
     ticks.add(tick.key);
     return false;
