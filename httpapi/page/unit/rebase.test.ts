@@ -55,6 +55,15 @@ test("only the next edit of a field gets a new base", () => {
   assert.deepEqual(edits?.map(({ old }) => old?.date), ["2040-03-09", "2040-03-10", undefined]);
 });
 
+test("an edit gets its base although its to-do waits to be moved", () => {
+  const move: Edit = { op: "move", list: "a", id: 1, to: "b", as: -2 };
+  const afterMove = rebased(ticked, move, patch(daily, later, { list: "b", id: -2, occurrence: at })).edits?.[1];
+  assert.deepEqual([afterMove?.old?.date, afterMove?.occurrence], ["2040-03-06", "2040-03-05T08:00:00Z"]);
+
+  const subtask = added({ uid: "u", date: "2040-03-09" });
+  assert.equal(rebased(subtask, patch({}, later, { list: "b", id: -7, uid: "u" })).edits?.[0].old?.date, "2040-03-09");
+});
+
 test("a delete has seen the user's own change, and not that of others before it", () => {
   const etagAfter = (etag: string) => rebased(noted, { op: "delete", list: "a", id: 1, etag }).edits?.[0].etag;
   assert.deepEqual(["1.8", "", "1.7"].map(etagAfter), ["1.9", "1.9", "1.7"]);

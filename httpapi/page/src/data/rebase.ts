@@ -85,15 +85,19 @@ const postponesNewRepeat = ({ set }: Edit, { stored, wrote }: Outcome): boolean 
  */
 export function rebaser(outcomes: Outcome[]): (c: Change) => Change {
   const byKey = new Map<string, [Outcome, Set<string>]>();
+  const byUid: typeof byKey = new Map(); // finds a new subtask that waits to be moved with its parent
   for (const outcome of outcomes) {
     const edited = new Set(["tags"]); // they merge as sets, which needs the tags that the user saw
-    byKey.set(keyOf(outcome.stored.list, outcome.stored.id), [outcome, edited]);
+    const { list, id, uid } = outcome.stored;
+    byKey.set(keyOf(list, id), [outcome, edited]);
+    if (uid) byUid.set(uid, [outcome, edited]);
   }
   return (c) => {
     let { scope } = c;
     const edits = c.edits?.map((edit) => {
-      const found = byKey.get(keyOf(edit.list, edit.id));
+      const found = byKey.get(keyOf(edit.list, edit.id)) ?? byUid.get(edit.uid ?? "");
       if (!found) return edit;
+      if (edit.to && edit.as) byKey.set(keyOf(edit.to, edit.as), found); // later edits name it by that provisional id
       if (postponesNewRepeat(edit, found[0])) scope ??= "occurrence";
       return rebasedEdit(edit, ...found);
     });
