@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"todod/fsm/todo"
+	"todod/server/datadir/diskmeter"
 	"todod/server/nodeerr"
 )
 
@@ -52,6 +53,9 @@ func TestFillingDisksRefuseInSteps(t *testing.T) {
 		} {
 			d.fillAndSettle(step.free)
 			at := fmt.Sprintf(" with %d MiB free", step.free>>20)
+			if state := d.state("n2"); (state == diskmeter.OK) != step.large {
+				t.Errorf("the disk is shown as %s%s, want ok only while it takes large values", state, at)
+			}
 			remove := todo.Op{Kind: todo.Delete, List: bytesList, Key: "small", MissingOK: true}
 			d.wantTaken("a large value"+at, d.putBytes("n2", "large", largestValue(1)), step.large)
 			d.wantTaken("a small value"+at, d.putBytes("n2", "small", []byte{0xff}), step.small)

@@ -45,7 +45,7 @@ type Member struct {
 	Applied       uint64 `json:"applied"`
 	Version       string `json:"version"`
 	Reads         uint64 `json:"reads"`           // the highest cluster version that it can read, or 0 if not known
-	Disk          string `json:"disk"`            // ok, slow, low, stalled; "" if not known
+	Disk          string `json:"disk"`            // ok, slow, tight, low, stalled; "" if not known
 	DiskFree      int64  `json:"disk_free_bytes"` // as last reported
 
 	Reclaimable int64 `json:"reclaimable_bytes,omitempty"` // the room that its restart would free, if that is much

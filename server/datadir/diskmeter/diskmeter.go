@@ -19,6 +19,7 @@ const (
 	Low     State = "low"     // less room than the reserve
 	Slow    State = "slow"    // most writes take longer than SlowWrite
 	Stalled State = "stalled" // a write has not returned for 3 seconds
+	Tight   State = "tight"   // it takes no large values or uploads. Only Health.Shown returns it
 )
 
 const (
@@ -51,6 +52,14 @@ type Health struct {
 
 // MayLead reports whether a node with such a disk should lead.
 func (h Health) MayLead() bool { return h.State != Low && h.State != Stalled }
+
+// Shown returns the state for operators. Between nodes, a tight disk counts as any other that takes writes.
+func (h Health) Shown() State {
+	if h.Fill == NearlyFull && h.State != Stalled {
+		return Tight
+	}
+	return h.State
+}
 
 // Config configures a Meter.
 type Config struct {

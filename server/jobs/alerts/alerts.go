@@ -180,7 +180,7 @@ func (a *Alerter) observe() {
 			continue
 		}
 		if m.Disk != diskmeter.Stalled { // a stalled disk does not report whether it is also low on space
-			current[alertKey{alertDiskLow, m.ID}] = observation{present: m.Disk == diskmeter.Low}
+			current[alertKey{alertDiskLow, m.ID}] = observation{present: m.Disk == diskmeter.Low || m.Disk == diskmeter.Tight}
 		}
 		// Backups fail without a leader. After a restart, a due backup has no result yet.
 		upkeep := m.Upkeep

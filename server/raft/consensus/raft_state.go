@@ -206,7 +206,7 @@ func (h *peerHealth) describe(member *Member) {
 		member.Report = notes.Report
 		member.Upkeep = notes.Upkeep
 		disk := h.g.disk.Health()
-		member.Disk, member.Free = disk.State, disk.Free
+		member.Disk, member.Free = disk.Shown(), disk.Free
 		return
 	}
 
@@ -225,7 +225,7 @@ func (h *peerHealth) describe(member *Member) {
 	member.RoundTrip = p.roundTrip
 	member.Upkeep = p.lastPong.Upkeep
 	if alive { // these would be out of date for a member that is down
-		member.Disk, member.Free = p.lastPong.Disk.State, p.lastPong.Disk.Free
+		member.Disk, member.Free = p.lastPong.Disk.Shown(), p.lastPong.Disk.Free
 		member.Holds = p.lastPong.Holds
 		member.Stuck = p.lastPong.Stuck
 		member.Report = p.lastPong.Report
