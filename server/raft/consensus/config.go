@@ -49,7 +49,7 @@ type Config struct {
 
 	RequestTimeout, Expiry, RemoveDeadAfter time.Duration
 	MarkInterval, ScrubInterval             time.Duration
-	NoMarkAtConnect                         bool
+	NoMarkAtConnect, NoSendAhead            bool
 	SnapshotEntries, TrailingLogs           uint64
 	DiskReserve                             int64
 	Simulation                              Simulation

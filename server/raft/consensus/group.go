@@ -329,7 +329,7 @@ func (g *Group) startRaft(bootstrap bool) (err error) {
 
 	// The two reporters only add events, for dropped entries and for votes.
 	// polledLog lets a follower with watchers ask whether a new entry is committed.
-	// aheadLog lets the followers sync an entry while a leader with a slow disk does.
+	// aheadLog lets the followers sync an entry while the leader does.
 	onDisk := dropReporter{g.transport.LogStore(), g}
 	g.cache = raftguard.NewLogCache(polledLog{aheadLog{onDisk, g}, g.commitPoll})
 	logStore := raft.LogStore(g.cache)

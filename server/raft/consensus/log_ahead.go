@@ -44,7 +44,7 @@ type aheadLog struct {
 func (l aheadLog) StoreLogs(entries []*raft.Log) error {
 	g := l.g
 	isOneCommand := len(entries) == 1 && entries[0].Type == raft.LogCommand
-	if isOneCommand && g.leadership.Load() != nil {
+	if isOneCommand && !g.cfg.NoSendAhead && g.leadership.Load() != nil {
 		for _, voter := range g.nearVoters() {
 			g.ahead.Send(voter, *entries[0], g.raft.CommitIndex())
 		}

@@ -73,7 +73,7 @@ func (n *Network) Obey(node *server.Node, in io.Reader, out io.Writer) {
 	}
 }
 
-// cutAtPut relies on the order in which a leader works: it stores an entry, and only then sends it.
+// cutAtPut relies on the order in which a leader of the lab works: it stores an entry, and only then sends it.
 func (n *Network) cutAtPut(node *server.Node) error {
 	before, err := node.DescribeLog(0, 0)
 	if err != nil {

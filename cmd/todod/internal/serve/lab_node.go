@@ -35,6 +35,7 @@ func LabNodeCommand() *cobra.Command {
 		}
 		f.cfg.Listener, f.cfg.Dial = listener, network.Dial
 		f.cfg.NoMarkAtConnect = true
+		f.cfg.NoSendAhead = true
 		f.onServing = func(node *server.Node) {
 			network.Obey(node, cmd.InOrStdin(), cmd.OutOrStdout())
 			os.Exit(cli.Done) // the lab has ended, so nobody needs the data
