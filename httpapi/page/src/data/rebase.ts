@@ -29,6 +29,7 @@ const turnFields: Name[] = ["assignee", "rotation"];
 
 /** unnamedFields returns the fields that a command without a condition may have written, beside those that it names. */
 function unnamedFields(c: Change, edit: Edit | undefined, stored: Entry): Name[] {
+  if (c.whole?.section) return ["section"];
   if (!edit) return c.edits ? occurrenceFields : []; // a subtask follows its repeating parent
   if (edit.op === "reopen") return [...occurrenceFields, ...turnFields];
   return edit.op === "move" && !stored.assignee ? turnFields : []; // its people may lack the right to the new list
