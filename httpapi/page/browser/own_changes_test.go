@@ -190,3 +190,22 @@ func TestChangesOfRelease12AreStored(t *testing.T) {
 	waitStored(t, node, "home", "tags", "<nil>|[shop spring]")
 	waitStored(t, node, "Trip", "title", "Passport")
 }
+
+// A tick moves on from the date that somebody else has set. A date that was chosen after the tick has not seen theirs.
+func TestTickHidesNoConflict(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	addItems(t, node, "home", []object{{"title": "Pills", "date": day(0), "repeat": "FREQ=DAILY"}})
+	b := open(t, node, "/list/home/1")
+	b.waitLaterDates(1)
+	b.setOffline(true)
+	b.click(boxOf("Pills"))
+	b.replace("date", day(4))
+	b.waitQueue(2)
+	call(t, node, "PATCH", "/v1/lists/home/entries/1", object{"date": day(10)})
+	b.setOffline(false)
+	b.waitText(".conflict", "Changed in two places")
+	waitStored(t, node, "home", "date", day(11))
+	b.click(".conflict button:not(.main)")
+	waitStored(t, node, "home", "date", day(4))
+}

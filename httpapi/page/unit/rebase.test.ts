@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { oldValues } from "../src/base/merge.ts";
 import type { Entry, Fields } from "../src/base/types.ts";
 import { withReadings } from "../src/data/line_edits.ts";
 import { type Change, type Edit, planBatch } from "../src/data/queue.ts";
@@ -27,6 +28,9 @@ function result(own: Outcome, edit: Edit, current = own.stored): unknown {
 
 const daily = { date: "2040-03-05", repeat: "FREQ=DAILY" };
 const ticked = patched(daily, patch({}, { done: true }), { date: "2040-03-06", completed: "2040-03-05T08:00:00Z" });
+const tickedLate = patched({ ...daily, date: "2040-03-15" }, patch(daily, { done: true }), { date: "2040-03-16", completed: "2040-03-05T08:00:00Z" });
+const chore = { ...daily, assignee: "ann" };
+const passedOn = patched({ ...chore, assignee: "eve" }, patch(oldValues(entry(7, chore), { done: true }), { done: true }), { date: "2040-03-06", assignee: "tom" });
 const noted = patched({ title: "theirs" }, patch({}, { notes: "n" }), { notes: "n" });
 const placed: Edit = { op: "place", list: "a", id: 1 };
 const later = { date: "2040-03-10" };
@@ -39,6 +43,9 @@ const cases: [name: string, got: unknown, want: unknown][] = [
   ["but not a plain to-do", rebased(added({}), patch({}, later)).scope, undefined],
   ["a postponement after a tick moves the next occurrence", result(ticked, patch(daily, later, { occurrence: at })), later],
   ["one that has not seen the tick does not", result(ticked, patch(daily, later, { occurrence: "" })), "overtaken"],
+  ["it clashes with a date that others set before the tick", result(tickedLate, patch({ date: "2040-03-06" }, later, { occurrence: at })), "clash"],
+  ["an assignee clashes with theirs from before the tick", result(passedOn, patch({ assignee: "eve" }, { assignee: "ann" })), "clash"],
+  ["but that leaves the date free", result(passedOn, patch(daily, later)), later],
   ["a second tick counts", result(ticked, patch({}, { done: true }, { occurrence: at })), { done: true }],
   ["another tab's tick of the same occurrence does not", result(ticked, patch({}, { done: true }, { occurrence: "" })), "overtaken"],
   ["a tick of a new to-do has seen it stored", rebased(added({}), patch({}, { done: true }, { seen: 1 })).edits?.[0].seen, 9],

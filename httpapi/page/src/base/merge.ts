@@ -16,7 +16,7 @@ export const same = (a: unknown, b: unknown): boolean => canonical(a) === canoni
 /** oldValues returns the current values of the fields that a change sets. They are the base of the merge. */
 export function oldValues(e: Entry, set: Fields): Fields {
   const names = Object.keys(set) as Name[];
-  if (set.done && e.repeat) names.push("date"); // completing advances the date, which must not happen twice
+  if (set.done && e.repeat) names.push("date", "start", "assignee"); // completing advances them
   return Object.fromEntries(names.map((name) => [name, e[name]])) as Fields;
 }
 

@@ -35,6 +35,13 @@ function unnamedFields(c: Change, edit: Edit | undefined, stored: Entry): Name[]
   return edit.op === "move" && !stored.assignee ? turnFields : []; // its people may lack the right to the new list
 }
 
+/** advancesTheirs reports whether a tick has moved a field on from a value that others set, and that the user has not seen. */
+function advancesTheirs(name: Name, edit?: Edit, before?: Entry): boolean {
+  const { set, old = {} } = edit ?? {};
+  if (!before || !set?.done || name in set) return false;
+  return name in old && !same(old[name], before[name]);
+}
+
 /** outcomeOf describes what a change did to a to-do. edit is the part of the change that names it, if there is one. */
 export function outcomeOf(c: Change, stored: Entry, edit?: Edit): Outcome {
   const isSame = (e: { list: string; id: number }): boolean => e.id === stored.id && e.list === stored.list;
@@ -46,7 +53,8 @@ export function outcomeOf(c: Change, stored: Entry, edit?: Edit): Outcome {
   const before = [...(c.bases ?? []), ...(c.saw ?? [])].find((e) => isSame(e) && (c.undo || `"${e.etag}"` === ifMatch));
   const names = Object.keys({ ...before, ...stored }) as Name[];
   const unnamed = before ? names.filter((name) => !same(before[name], stored[name])) : unnamedFields(c, edit, stored);
-  return { ...outcome, wrote: [...unnamed, ...Object.keys({ ...edit?.set, ...edit?.next })] };
+  const wrote = [...unnamed, ...Object.keys({ ...edit?.set, ...edit?.next })] as Name[];
+  return { ...outcome, wrote: wrote.filter((name) => !advancesTheirs(name, edit, before)) };
 }
 
 /** rebasedEdit returns an edit that has seen an outcome. edited has the fields that an earlier waiting edit sets. */
