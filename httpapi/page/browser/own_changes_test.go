@@ -209,3 +209,26 @@ func TestTickHidesNoConflict(t *testing.T) {
 	b.click(".conflict button:not(.main)")
 	waitStored(t, node, "home", "date", day(4))
 }
+
+// One batch restores and renames the to-do, so both of its results have the same rev.
+func TestPutBackShowsTheChange(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	add(t, node, "home", "Cake")
+	b := open(t, node, "/list/home/1")
+	b.setOffline(true)
+	b.retype("aside .title", "Cake for Sam")
+	call(t, node, "DELETE", "/v1/lists/home/entries/1", nil)
+	b.setOffline(false)
+	b.waitText(".conflict", "Put back with your change")
+	b.click(".conflict button:not(.main)")
+	waitStored(t, node, "home", "title", "Cake for Sam")
+	b.waitQueue(0)
+	b.waitRows("Cake for Sam")
+
+	// The stream brings such batches too.
+	command := func(op string) object { return object{"op": op, "list": "home", "id": 1} }
+	rename := object{"op": "patch", "list": "home", "id": 1, "title": "Pie"}
+	call(t, node, "POST", "/v1/batch", object{"commands": []object{command("delete"), command("restore"), rename}})
+	b.waitRows("Pie")
+}
