@@ -232,3 +232,44 @@ func TestPutBackShowsTheChange(t *testing.T) {
 	call(t, node, "POST", "/v1/batch", object{"commands": []object{command("delete"), command("restore"), rename}})
 	b.waitRows("Pie")
 }
+
+// A time or a repeat that is chosen for an unread line leaves it the day that it names.
+func TestUnreadLineKeepsItsDay(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	first, lists := open(t, node, "/"), 0
+	run := func(name, line string, edit func(b *tab), wantDate, wantTime string) {
+		t.Run(name, func(t *testing.T) {
+			lists++
+			list := fmt.Sprint("home", lists)
+			call(t, node, "POST", "/v1/lists", object{"name": list})
+			b := first.in(t)
+			b.visit("/list/" + list)
+			b.setOffline(true)
+			b.addLine(line)
+			b.openDetailsOf(line)
+			edit(b)
+			b.goOnline()
+			waitStored(t, node, list, "date", wantDate)
+			waitStored(t, node, list, "time", wantTime)
+		})
+	}
+	typing := func(texts ...string) func(b *tab) {
+		return func(b *tab) {
+			for _, text := range texts {
+				b.replace("date", text)
+			}
+		}
+	}
+
+	run("a button", "Post tomorrow", func(b *tab) {
+		b.click(factButton("date"))
+		b.click(".when-picker .item + .when-common button:last-child")
+		b.click(".when-foot .main")
+	}, day(1), "18:00")
+	run("two typed times", "Post tomorrow", typing("4pm", "5pm"), day(1), "17:00")
+	run("a line without a day", "Post", typing("5pm"), day(0), "17:00")
+	run("a day that is named", "Post tomorrow", typing("today 5pm"), day(0), "17:00")
+	run("a day before and after", "Post tomorrow", typing(day(3), "5pm", day(4)), day(4), "17:00")
+	run("a repeat", "Post tomorrow", typing("every week"), day(1), "<nil>")
+}

@@ -34,10 +34,16 @@ const passedOn = patched({ ...chore, assignee: "eve" }, patch(oldValues(entry(7,
 const noted = patched({ title: "theirs" }, patch({}, { notes: "n" }), { notes: "n" });
 const placed: Edit = { op: "place", list: "a", id: 1 };
 const later = { date: "2040-03-10" };
+const timed = patch({}, { date: "2040-03-05", time: "18:00" }, { keepsDay: true });
 const mine = patch({ title: "seen" }, { title: "mine" }, { etag: "1.5" });
 
 const cases: [name: string, got: unknown, want: unknown][] = [
   ["a date replaces that of the line", result(added({ date: "2040-03-09" }), patch({}, later)), later],
+  ["a time keeps the day of the line", result(added({ date: "2040-03-09" }), timed), { time: "18:00" }],
+  ["and gives a day to a line without one", result(added({}), timed), timed.set],
+  ["a first time is for all dates of a repeat that the line named", rebased(added(daily), timed).scope, undefined],
+  ["another time is for one date", rebased(added({ ...daily, time: "09:00" }), timed).scope, "occurrence"],
+  ["a date after such a time replaces that of the line", rebased(added({ date: "2040-03-09" }), timed, patch(daily, later)).edits?.[1].old?.date, "2040-03-09"],
   ["a tag joins those of the line", result(added({ tags: ["shop"] }), patch({}, { tags: ["spring"] })), { tags: ["shop", "spring"] }],
   ["a new day postpones a repeat that the line named", rebased(added(daily), patch({}, later)).scope, "occurrence"],
   ["but not a plain to-do", rebased(added({}), patch({}, later)).scope, undefined],

@@ -79,13 +79,15 @@ function rebasedEdit(edit: Edit, outcome: Outcome, edited: Set<string>): Edit {
   for (const name of old && getsBase ? (Object.keys({ ...old, ...set }) as Name[]) : []) {
     if (!edited.has(name) && (wasAdded || wrote.includes(name))) now.old = { ...now.old, [name]: stored[name] };
   }
-  for (const name in set) edited.add(name);
+  for (const name in set) if (name !== "date" || !edit.keepsDay) edited.add(name);
   return now;
 }
 
-/** postponesNewRepeat reports whether an edit gives another day to a new to-do that has turned out to repeat. */
-const postponesNewRepeat = ({ set }: Edit, { stored, wrote }: Outcome): boolean =>
-  Boolean(!wrote && stored.repeat && stored.repeat_from !== "done" && set?.date && set.repeat === undefined);
+/** postponesNewRepeat reports whether an edit gives another day or time to a new to-do that has turned out to repeat. */
+function postponesNewRepeat({ set, keepsDay }: Edit, { stored, wrote }: Outcome): boolean {
+  const moves = keepsDay ? stored.time && set?.time : set?.date; // a first time is for all dates
+  return Boolean(!wrote && stored.repeat && stored.repeat_from !== "done" && moves && set?.repeat === undefined);
+}
 
 /**
  * rebaser returns a function for the waiting changes, in their order. The next edit of each field that the user's own change has

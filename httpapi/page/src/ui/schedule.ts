@@ -55,7 +55,12 @@ function chosenScope(e: Entry, set: Fields, chosen: Change["scope"]): Change["sc
   return moves && (set.repeat ?? e.repeat) === e.repeat ? chosen : undefined;
 }
 
-function save(edits: [Entry, { set: Fields }][], isOneDay: boolean, { scope, remark }: When): void {
+type Patch = [Entry, { set: Fields; keepsDay?: boolean }];
+
+/** patchFor returns the edit that gives a to-do a When. An unread line may name a day, which stays unless another was chosen. */
+const patchFor = (e: Entry, when: When): Patch => [e, { set: changeOf(e, when), keepsDay: e.line && when.isSupplied }];
+
+function save(edits: Patch[], isOneDay: boolean, { scope, remark }: When): void {
   const [[, { set: first }]] = edits;
   const todos = edits.map(([e]) => e);
   const says = fieldsText(todos, isOneDay ? first : { ...first, date: undefined });
@@ -72,7 +77,7 @@ export function saveWhens(todos: Entry[], whens: When[]): void {
     setFields(todos, { date: "" });
     return;
   }
-  const edits = todos.map((e, i): [Entry, { set: Fields }] => [e, { set: changeOf(e, whens[i]) }]);
+  const edits = todos.map((e, i) => patchFor(e, whens[i]));
   const isOneDay = whens.every((when) => when.day === day);
   const postponesAny = edits.some(([e, { set }]) => movesOccurrence(e, set));
   const changes = Map.groupBy(edits, ([e, { set }]) => postponesAny && changesSeries(e, set));

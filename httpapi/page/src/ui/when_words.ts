@@ -27,7 +27,7 @@ export interface When {
   rule?: Rule;
   namesDays?: boolean; // the rule was typed, and names days of the user's calendar
   isVerbatim?: boolean; // the rule was typed as an RRULE
-  isSupplied?: boolean; // nobody has named the day, but a repeat needs one
+  isSupplied?: boolean; // nobody has named the day, but a repeat or a time needs one
   scope?: "occurrence" | "series"; // what the user chose to move of a repeat
   remark?: string; // of the node
 }
@@ -118,6 +118,9 @@ async function askNode(text: string, start: When): Promise<When | undefined> {
   };
 }
 
+/** atTime returns a start with another time. A time needs a date, so one without gets today. */
+const atTime = ({ day, isSupplied }: When, time: string): When => ({ day: day || today(), time, isSupplied });
+
 /** readOffline stands in for the node. It reads a weekday, a date or "in 3 days" with a time, and a simple repeat. */
 function readOffline(text: string, start: When): When | undefined {
   const rule = simpleRule(text, start);
@@ -128,10 +131,12 @@ function readOffline(text: string, start: When): When | undefined {
   if (whole !== undefined) return { day: whole, time: start.time };
 
   const [before, clock] = splitClock(text);
-  const day = dayOf(before.replace(/(^| )(at|um|à|a las?)$/i, ""));
+  const dayWords = before.replace(/(^| )(at|um|à|a las?)$/i, "");
+  const day = dayOf(dayWords);
   const [, hour, minutes = "00"] = /^(\d\d?)(?::(\d\d))? ?(?:uhr|h)$/i.exec(clock.replace(/h(\d\d)$/i, ":$1h")) ?? [];
   const time = readClock(hour ? `${hour.padStart(2, "0")}:${minutes}` : clock);
-  return day && time ? { day, time } : undefined;
+  if (!day || !time) return undefined;
+  return dayWords ? { day, time } : atTime(start, time);
 }
 
 /** whyNot returns the sentence that refuses a text. */
@@ -149,13 +154,13 @@ async function whyNot(text: string): Promise<string> {
 /** readWhen returns where a text such as "friday", "5pm" or "friday 9am" leads from a start. It throws a sentence. */
 async function readWhen(text: string, start: When): Promise<When> {
   const untimed = withoutNoTime(text);
-  if (untimed === "") return { day: start.day || today(), time: "" };
+  if (untimed === "") return atTime(start, "");
   if (untimed) return { ...(await readWhen(untimed, start)), time: "" };
   const whole = knownDay(text, start.day);
   if (whole !== undefined) return { day: whole, time: start.time };
   const [before, clock] = splitClock(text);
   const known = before ? knownDay(before, start.day) : start.day;
-  if (known && readClock(clock)) return { day: known, time: readClock(clock) };
+  if (known && readClock(clock)) return atTime(before ? { day: known, time: "" } : start, readClock(clock));
 
   // The node would take a past day for next year's, and 3:30 for the afternoon.
   const sameTime = start.time && before && clock === timeText(start.time);
@@ -175,7 +180,7 @@ async function readWhen(text: string, start: When): Promise<When> {
 /** readWhens reads a text for each of some starts. It throws a sentence. */
 export async function readWhens(text: string, starts: When[]): Promise<When[]> {
   const read = new Map<string, When>();
-  const key = ({ day, time }: When): string => `${day} ${time}`;
+  const key = ({ day, time, isSupplied }: When): string => `${day} ${time} ${isSupplied}`;
   for (const start of starts) if (!read.has(key(start))) read.set(key(start), await readWhen(text, start));
   return starts.map((start) => read.get(key(start)) as When);
 }
