@@ -273,3 +273,29 @@ func TestUnreadLineKeepsItsDay(t *testing.T) {
 	run("a day before and after", "Post tomorrow", typing(day(3), "5pm", day(4)), day(4), "17:00")
 	run("a repeat", "Post tomorrow", typing("every week"), day(1), "<nil>")
 }
+
+// The counts that a node gave with the lists are older than the copy and the waiting changes.
+func TestCountsAfterAnOfflineStart(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	add(t, node, "home", "Milk")
+	add(t, node, "home", "Tea")
+	call(t, node, "POST", "/v1/lists", object{"name": "trip"})
+	b := open(t, node, "/list/trip")
+	b.addLine("Tent")
+	b.waitSaved(3)
+	b.waitQueue(0)
+	b.setOffline(true)
+	b.addLine("Stove")
+	b.followLink("/list/home")
+	b.keyOn("Tea", " ")
+	b.waitQueue(2)
+	b.visit("/list/trip")
+	b.waitRows("Tent", "Stove")
+	b.waitAll("nav .lists b", "1", "2")
+
+	b.fromListMenu("Edit list")
+	b.press("Delete list")
+	b.followLink("/trash")
+	b.waitText("main", "list with 2 to-dos")
+}

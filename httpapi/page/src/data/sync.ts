@@ -50,6 +50,9 @@ export function initData(start: InitialData): void {
 /** Whether the page has started from its copy, and has not got all that it missed. */
 export const isCatchingUp: Signal<boolean> = signal(false);
 
+/** The lists whose open to-dos all came with that copy. */
+export const copiedLists: Signal<string[]> = signal<string[]>([]);
+
 const maxWait = 1000; // ms for which a start waits for a page token, or for the stream
 
 interface Listener {
@@ -102,6 +105,7 @@ async function fromDocument(isWanted: () => boolean): Promise<Rest> {
 
 function showSnapshot(saved: Snapshot): void {
   loadSnapshot(saved);
+  copiedLists.set(saved.complete ? saved.lists.map((l) => l.name) : (saved.known ?? []));
   if (saved.preferences) preferences.set(saved.preferences);
 }
 

@@ -5,7 +5,9 @@ import { t } from "../base/messages.ts";
 import type { List } from "../base/types.ts";
 import { type Child, computed, each, h, type Row } from "../base/view.ts";
 import { pending } from "../data/changes.ts";
-import { lists } from "../data/store.ts";
+import { overlayEntries } from "../data/overlay.ts";
+import { inEffect } from "../data/queue.ts";
+import { hasGap, lists, storedEntries } from "../data/store.ts";
 import { listDot } from "../ui/list_names.ts";
 import { askForName, putBack } from "./put_back.ts";
 
@@ -26,6 +28,21 @@ function isComingBack(name: string): boolean {
   return ops.lastIndexOf("restore") > ops.lastIndexOf("delete");
 }
 
+/** sizeOf returns how many to-dos a deleted list has. While its deletion waits, the node's count lacks the latest changes. */
+function sizeOf(l: List): number {
+  const changes = inEffect(pending());
+  const deletion = changes.findIndex(
+    ({ whole, at }) => whole?.op === "delete" && whole.list === l.name && at === l.deleted,
+  );
+  if (deletion < 0) return l.entries;
+
+  const { entries } = overlayEntries(storedEntries(), changes.slice(0, deletion));
+  const loaded = storedEntries().filter((e) => e.list === l.name);
+  const loadedDone = loaded.filter((e) => e.done).length;
+  const missing = hasGap(l.name) ? l.entries - loaded.length : l.entries - l.open - loadedDone;
+  return entries.filter((e) => e.list === l.name).length + Math.max(0, missing);
+}
+
 function listRow(l: List, hasNewer: () => boolean): Row<List> {
   const onclick = (event: MouseEvent): void => {
     if (event.detail > 1) return; // a double click puts back one list
@@ -35,7 +52,7 @@ function listRow(l: List, hasNewer: () => boolean): Row<List> {
   };
   const button = h("button", { disabled: () => hasNewer() || isComingBack(l.name), onclick }, t.putBack);
   const dot = listDot(() => l.name);
-  const size = h("span", {}, dot, t.listWith(l.entries));
+  const size = h("span", {}, dot, t.listWith(sizeOf(l)));
   const hint = h("span", { hidden: () => !hasNewer() }, text.newerFirst);
   return { node: goneRow(l.title ?? l.name, l.deleted ?? "", button, size, hint), update(): void {} };
 }

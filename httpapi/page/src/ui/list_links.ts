@@ -12,6 +12,7 @@ import { moveList, orderedLists, preferences } from "../data/preferences.ts";
 import { route } from "../data/route.ts";
 import { signedInAs } from "../data/session.ts";
 import { fullyLoaded, hasAllOf, hasGaps, lists, storedEntries } from "../data/store.ts";
+import { copiedLists } from "../data/sync.ts";
 import { avatars } from "./avatar.ts";
 import { listDot, listTitle } from "./row.ts";
 import { isShared } from "./sharing.ts";
@@ -19,9 +20,12 @@ import { toast } from "./toast.ts";
 
 const maxCount = 1000; // larger counts of filters are shown as "1000+"
 
-/** countIn returns how many open to-dos a list has. */
-export const countIn = (list: string): number =>
-  hasAllOf(list) ? openIn(list).length : (lists().get(list)?.open ?? 0);
+/** countIn returns how many open to-dos a list has. The node's count may be old, so it only stands in for missing rows. */
+export function countIn(list: string): number {
+  const loaded = openIn(list).length;
+  const hasAll = fullyLoaded() ? hasAllOf(list) : copiedLists().includes(list);
+  return hasAll ? loaded : Math.max(loaded, lists().get(list)?.open ?? 0);
+}
 
 /** countInAll returns how many open to-dos all lists have, including those above the limit of rows. */
 export const countInAll = (): number =>
