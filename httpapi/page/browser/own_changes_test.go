@@ -299,3 +299,19 @@ func TestCountsAfterAnOfflineStart(t *testing.T) {
 	b.followLink("/trash")
 	b.waitText("main", "list with 2 to-dos")
 }
+
+func TestToastOfATickNamesTheDayThatWasChosenSince(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	addItems(t, node, "home", []object{{"title": "Plants", "date": day(0), "repeat": "FREQ=DAILY;INTERVAL=3", "repeat_from": "done"}})
+	b := open(t, node, "/list/home")
+	b.waitLaterDates(1)
+	b.size(390, 800, "light") // there a new date has no toast of its own
+	b.setOffline(true)
+	b.stopClock()
+	b.click(boxOf("Plants"))
+	b.openDetailsOf("Plants")
+	b.replace("date", "tomorrow")
+	b.goOnline()
+	b.waitToast("Done: Plants. Next: tomorrow")
+}
