@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 )
 
@@ -314,4 +315,19 @@ func TestToastOfATickNamesTheDayThatWasChosenSince(t *testing.T) {
 	b.replace("date", "tomorrow")
 	b.goOnline()
 	b.waitToast("Done: Plants. Next: tomorrow")
+}
+
+// The second click of a double click lands beside the sheet that the first has opened.
+func TestDoubleClickKeepsItsSheetOpen(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	add(t, node, "Trip", "Tent")
+	call(t, node, "DELETE", "/v1/lists/Trip", nil)
+	add(t, node, "Trip", "Passport")
+	b := open(t, node, "/trash")
+	b.press("Put back")
+	b.wait(query("dialog input"))
+	b.do(chromedp.MouseClickXY(5, 5, chromedp.ClickCount(2)))
+	b.retype("dialog input", "Old")
+	waitStored(t, node, "Old", "title", "Tent")
 }

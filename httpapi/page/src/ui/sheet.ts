@@ -73,7 +73,8 @@ export function sheet(
     box.remove();
     syncHistory();
   });
-  box.addEventListener("click", (event) => event.target === box && close());
+  // The second click of a double click belongs to the button that has opened the sheet.
+  box.addEventListener("click", (event) => event.target === box && event.detail < 2 && close());
   pullToClose(box, close);
   document.body.append(box);
   box.showModal();
