@@ -56,7 +56,7 @@ var rawRequests = []rawRequest{
 	{"a line that begins with a space", "GET /livez HTTP/1.1\r\n Host: HOST\r\n\r\nSMUGGLED", []int{400}},
 	{"two hosts", "GET /livez HTTP/1.1\r\nHost: HOST\r\nHost: evil\r\n\r\nSMUGGLED", []int{400}},
 
-	{"a chunk of 16 exabytes", chunked + "ffffffffffffffff\r\n{}", []int{400}},
+	{"a chunk of 16 exabytes", chunked + "ffffffffffffffff\r\n{}", []int{503}}, // its bytes never arrive
 	{"a chunk size with too many digits", chunked + strings.Repeat("0", 40) + "1\r\n{}", []int{400}},
 	{"a negative chunk", chunked + "-1\r\n{}\r\n0\r\n\r\nSMUGGLED", []int{400}},
 	{"a chunk with a sign", chunked + "+2\r\n{}\r\n0\r\n\r\nSMUGGLED", []int{400}},

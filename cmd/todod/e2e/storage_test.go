@@ -185,7 +185,7 @@ func TestE2EFullDisks_Race_Slow(t *testing.T) {
 	skipInShortRace(t)
 	disks := map[*node]*smallDisk{}
 	g := startGroup(t, 3, func(n *node) {
-		disks[n] = newSmallDisk(t, "48m")
+		disks[n] = newSmallDisk(t, "112m") // room for more than four reserves
 		n.Data = disks[n].dir
 		n.Args = append(n.Args, "--disk-reserve", "16MiB")
 	})
