@@ -140,7 +140,8 @@ func restoredEntry(t *Trashed, now int64, rev uint64) Entry {
 func (tx *Txn) deletedWith(listNum uint64, t *Trashed) (ids []uint64) {
 	candidates := t.With
 	if tx.follows(rule.BoundedTrees) { // subtasks that were restored by themselves must not count
-		candidates = slices.DeleteFunc(slices.Clone(t.With), func(id uint64) bool { return tx.trashedRoot(listNum, id) != t.Entry.ID })
+		hasLeftTree := func(id uint64) bool { return tx.trashedRoot(listNum, id) != t.Entry.ID }
+		candidates = slices.DeleteFunc(slices.Clone(t.With), hasLeftTree)
 	}
 	if !tx.takeAlong(listNum, candidates...) {
 		return nil

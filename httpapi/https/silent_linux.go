@@ -8,8 +8,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// isStalled reports whether a silent connection has used up its grace. The kernel's clock includes the time before the
-// connection was accepted, so a flood of silent connections delays the others by one grace at most.
+// isStalled reports whether a connection has sent nothing for its whole grace period. The kernel's clock includes the time
+// before the connection was accepted, so a flood of such connections delays the others by one grace period at most.
 func isStalled(conn net.Conn) bool {
 	raw, err := conn.(syscall.Conn).SyscallConn()
 	if err != nil {

@@ -247,7 +247,8 @@ func (n crowdedNode) putAtOnce(t *testing.T, clients []crowdClient, size int) {
 	var mu sync.Mutex
 	results := map[string]int{}
 	var puts sync.WaitGroup
-	sending := make(chan struct{}, 100) // else this process would leave thousands of new connections silent for seconds
+	// Limit concurrent sends. Otherwise this process would open thousands of connections seconds before it writes to them.
+	sending := make(chan struct{}, 100)
 	for i, client := range clients {
 		sending <- struct{}{}
 		puts.Go(func() {

@@ -20,7 +20,8 @@ const (
 	// link small writes would time out behind such entries.
 	maxLargeEntryBytes = 512 << 10
 	fastCommit         = 2 << 20
-	// largeCommand is the size above which a command lets smaller ones pass. An edit of a to-do with the longest notes is smaller.
+	// largeCommand is the size above which a command waits in the queue of large commands.
+	// An edit of a to-do with the longest notes is smaller.
 	largeCommand = 32 << 10
 	// maxProposals is the number of log entries that wait for their commit at a time. With more of them batches are smaller
 	// and throughput is lower, because a commit costs the same whatever it carries.
