@@ -180,6 +180,19 @@ func TestWatchKeys(t *testing.T) {
 	h.want("watch app --key ''", nil, 2, "--key is empty")
 }
 
+func TestWatchNamesADeletedKey(t *testing.T) {
+	h := newHousehold(t, "put app db/host 1", "rm app 1")
+	for line, want := range map[string]string{
+		"watch app --prefix db/":  " removed app 1: db/host\n",
+		"watch app --key db/host": " removed app 1: db/host\n",
+		"watch app":               " removed app 1\n",
+	} {
+		if got := h.script(line + " --since 0 --limit 2"); !strings.HasSuffix(got, want) {
+			t.Errorf("todo %s prints %q, want the last change %q", line, got, want)
+		}
+	}
+}
+
 // 'todo rm' finds a value by its key alone, but still counts the subtasks of one that has some.
 func TestRemovingAValueReadsNoWholeList(t *testing.T) {
 	h := newHousehold(t, `put app a"b\* 1`, "put app parent 1", "add app Check --parent key:parent")
