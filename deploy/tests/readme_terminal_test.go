@@ -83,7 +83,7 @@ func TestFirstScreenInZsh(t *testing.T) {
 	runLines(t, env, dir, []string{
 		"make run",
 		"zsh --no-rcs --interactive --err-exit <<'END'\n" + example + "END",
-		"curl -s 127.0.0.1:5454/v1/lists/app/values/db/host    # 10.0.0.7",
+		"curl -s 127.0.0.1:5454/v1/lists/service/values/db/host    # 10.0.0.7",
 		"bin/todo ls home    # ~ Buy milk",
 		"bin/todo ls home    # ~ Bins",
 	}, moved, 3*time.Minute)
