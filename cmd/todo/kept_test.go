@@ -80,7 +80,7 @@ func TestAddingAwayFromHome(t *testing.T) {
 	h.want("add --literal work plan friday", enter, 5)
 	h.want("TODO_LIST=work TODO_LANG=de add Bericht morgen", enter, 5)
 	h.want("add mistake", enter, 5)
-	h.want("add unwanted", []string{"n"}, 5, "nothing was stored: nothing answers")
+	h.want("TODO_TIMEOUT=1m add unwanted", []string{"n"}, 5, "nothing was stored: nothing answers") // a short timeout could end the dial
 	h.want("add unwanted", []string{endOfInput}, 5)
 	h.want("add unwanted --priority 10", nil, 2)
 	h.want("add home unwanted --yes", nil, 5)
