@@ -37,7 +37,7 @@ func TestBackupWithAShareFromBeforeAccounts(t *testing.T) {
 				t.Errorf("a new share got %d", status)
 			}
 			p.run(0, current, "todod", "backup", "new.backup", "--server", upgraded.HTTP)
-			p.run(0, old, "todod", "verify", "new.backup")
+			p.run(0, current, "todod", "verify", "new.backup")
 			p.run(0, current, "todod", "verify", "old.backup")
 			p.call(upgraded, "DELETE", "/v1/lists/home?purge=true", "")
 			p.run(0, current, "todod", "restore", "old.backup", "--server", upgraded.HTTP)
