@@ -168,7 +168,7 @@ func TestNews(t *testing.T) {
 func TestReminderStaysUntilAnswered(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
-	lists := []string{"a", "b", "c", "d"}
+	lists := []string{"b", "c", "d", "f"} // "a tomorrow" would stay in the title
 	for _, list := range lists {
 		add(t, node, list, "Chore "+list+" tomorrow 04:47")
 	}
