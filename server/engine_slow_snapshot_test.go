@@ -64,10 +64,7 @@ func TestRepairOverSlowLink_Slow(t *testing.T) {
 	withSlowSim(t, func(s *slowSim) {
 		s.attach(s.lead, 3*mib)
 		s.awaitEqualReplicas()
-		s.crash(s.far)
-		if err := os.WriteFile(s.replicaPath(s.far), bytes.Repeat([]byte("damaged"), 10_000), 0o600); err != nil {
-			s.t.Fatal(err)
-		}
+		s.crashAndDamageReplica(s.far)
 
 		size := s.replicaSize()
 		s.slowDown(s.far, megabit, 200*time.Millisecond)
@@ -95,10 +92,7 @@ func TestNodeUnderRepairIsNotDead_Slow(t *testing.T) {
 			s.attach(s.lead, 3*mib)
 			s.awaitEqualReplicas()
 
-			s.crash(s.far)
-			if err := os.WriteFile(s.replicaPath(s.far), bytes.Repeat([]byte("damaged"), 10_000), 0o600); err != nil {
-				t.Fatal(err)
-			}
+			s.crashAndDamageReplica(s.far)
 			s.slowDown(s.far, megabit/4, 0)
 			s.mustStart(s.far, nil)
 			time.Sleep(10 * time.Second)
@@ -140,6 +134,49 @@ func TestRestoreOverSlowLink_Slow(t *testing.T) {
 				s.wantProgress(problems, `this node receives a backup: \d+ of \d+ MiB`, "readyz of "+s.far)
 			}
 		})
+	}
+}
+
+// The bandwidth of a distant link limits the download of a backup or a replica, and its round trip does not.
+func TestDownloadsFillADistantLink_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
+	const rate, trip = 16 * megabit, 200 * time.Millisecond
+	addPhotos := func(s *slowSim) {
+		for i := range 6 {
+			s.attach(s.lead, 5*mib+i)
+		}
+		s.awaitEqualReplicas()
+	}
+
+	t.Run("backup", func(t *testing.T) {
+		withSlowSim(t, func(s *slowSim) {
+			addPhotos(s)
+			backup := s.backup(s.lead)
+			s.slowDown(s.far, rate, trip)
+			if _, err := s.restore(s.lead, backup); err != nil {
+				s.t.Fatal(err)
+			}
+			s.awaitTransfer(s.far, len(backup))
+		})
+	})
+	t.Run("replica", func(t *testing.T) {
+		withSlowSim(t, func(s *slowSim) {
+			addPhotos(s)
+			s.crashAndDamageReplica(s.far)
+			size := s.replicaSize()
+			s.slowDown(s.far, rate, trip)
+			s.mustStart(s.far, nil)
+			s.awaitTransfer(s.far, size)
+		})
+	})
+}
+
+// crashAndDamageReplica leaves a node stopped, with a replica that it must download again.
+func (s *slowSim) crashAndDamageReplica(id string) {
+	s.t.Helper()
+	s.crash(id)
+	if err := os.WriteFile(s.replicaPath(id), bytes.Repeat([]byte("damaged"), 10_000), 0o600); err != nil {
+		s.t.Fatal(err)
 	}
 }
 

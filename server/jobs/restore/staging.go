@@ -3,7 +3,7 @@ package restore
 import (
 	"context"
 	"encoding/json"
-	"io"
+	"errors"
 	"log/slog"
 	"slices"
 	"sync"
@@ -254,9 +254,20 @@ func (s *Staging) downloadAndStage(ctx context.Context, from string, what fsm.Re
 	if err := s.group.CheckRoom(restoreRoom * what.Size); err != nil {
 		return err
 	}
-	c := &backupReader{ctx: ctx, client: s.cfg.Port.Client(from), from: from, backup: what, progress: &s.progress}
+
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	client := s.cfg.Port.Client(from)
+	fetch := func(ctx context.Context, offset int64) ([]byte, error) {
+		return client.Download(ctx, calls.Chunk, calls.JSON(chunkRequest{what.Hash, offset}))
+	}
+	showProgress := func(received int64) { s.progress.Store(new(report.Receiving("a backup", received, what.Size))) }
 	defer s.progress.Store(nil)
-	about, err := s.replica.StageBackup(c, false)
+
+	about, err := s.replica.StageBackup(calls.OpenFile(ctx, what.Size, fetch, showProgress), false)
+	if errors.Is(err, calls.ErrNoPart) {
+		return nodeerr.Refuse(nodeerr.NotFound, "node %s does not have the backup", from)
+	}
 	if err == nil && about.Hash != what.Hash {
 		s.replica.DropStaged(about.Hash) // intact, but the wrong backup
 		err = nodeerr.Refuse(nodeerr.Internal, "node %s sent another backup", from)
@@ -270,40 +281,6 @@ func (s *Staging) Progress() string {
 		return *text
 	}
 	return ""
-}
-
-// backupReader reads a backup from another node in parts.
-type backupReader struct {
-	ctx    context.Context
-	client *peer.Client
-	from   string
-	backup fsm.RestoreBackup
-	offset int64
-	buf    []byte
-
-	progress *atomic.Pointer[string]
-}
-
-// Read implements io.Reader. It downloads the next part when its buffer is empty, and publishes the progress.
-func (c *backupReader) Read(b []byte) (int, error) {
-	if len(c.buf) == 0 {
-		if c.offset >= c.backup.Size {
-			return 0, io.EOF
-		}
-		reply, err := c.client.Download(c.ctx, calls.Chunk, calls.JSON(chunkRequest{c.backup.Hash, c.offset}))
-		switch {
-		case err != nil:
-			return 0, err
-		case len(reply) == 0:
-			return 0, nodeerr.Refuse(nodeerr.NotFound, "node %s does not have the backup", c.from)
-		}
-		c.buf = reply
-		c.offset += int64(len(reply))
-		c.progress.Store(new(report.Receiving("a backup", c.offset, c.backup.Size)))
-	}
-	n := copy(b, c.buf)
-	c.buf = c.buf[n:]
-	return n, nil
 }
 
 // chunk returns a part of a staged backup, empty if there is none.

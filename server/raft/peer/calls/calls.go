@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"io"
 	"os"
 	"time"
 
@@ -39,12 +38,8 @@ const (
 	OldCopy     = 21 // tells the peer that this node stops as an old copy
 )
 
-const (
-	// Timeout bounds a call that should be answered at once.
-	Timeout = time.Second
-	// PartBytes is the size of the parts in which a file is sent. Each is fetched with peer.Client.Download.
-	PartBytes = 256 << 10
-)
+// Timeout bounds a call that should be answered at once.
+const Timeout = time.Second
 
 // ErrMalformed refuses a call that cannot be decoded.
 var ErrMalformed = nodeerr.Refuse(nodeerr.Invalid, "malformed message from a peer")
@@ -95,16 +90,6 @@ func Outcome(err error) *nodeerr.Error {
 		return nodeerr.Refuse(nodeerr.NoLeader, "the leader cannot be reached: try again")
 	}
 	return nodeerr.New(nodeerr.Timeout, nodeerr.Unknown, "the connection to the leader broke before the outcome was known")
-}
-
-// ReadPart returns the part of a file that begins at an offset, or nil if the file cannot be read.
-func ReadPart(file io.ReaderAt, at int64) []byte {
-	b := make([]byte, PartBytes)
-	n, err := file.ReadAt(b, at)
-	if err != nil && !errors.Is(err, io.EOF) {
-		return nil
-	}
-	return b[:n]
 }
 
 // JSON encodes a plain value. It panics if the value cannot be encoded.
