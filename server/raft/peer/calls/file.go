@@ -12,7 +12,7 @@ const (
 	PartBytes = 256 << 10
 	// maxWindow is the most parts that are requested at once. They are 14 MB a second at a round trip of 300 ms.
 	maxWindow = 16
-	// windowTime is how long a part may take before the window shrinks. Other replies on its connection wait as long.
+	// windowTime is how long a part may take before the window shrinks. Other replies on its connection wait about as long.
 	windowTime = time.Second
 )
 

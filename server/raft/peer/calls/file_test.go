@@ -90,7 +90,8 @@ func TestFileEndsAtItsFirstError(t *testing.T) {
 	}
 }
 
-// Other replies wait in the same queue. It holds at most two seconds, or the one part that takes longer.
+// Other replies wait in the same queue. The window can double once before a part takes over a second, and concurrent requests
+// can swap places. So the queue holds at most two seconds and a part. Parts that take over a second come one at a time.
 func TestFileKeepsTheQueueShort(t *testing.T) {
 	file := randomFile(40 * PartBytes)
 	for partTime := 10 * time.Millisecond; partTime < 3*time.Second; partTime *= 2 {
@@ -99,7 +100,12 @@ func TestFileKeepsTheQueueShort(t *testing.T) {
 			if _, err := link.read(t, len(file)); err != nil {
 				t.Fatal(err)
 			}
-			if limit := max(2*time.Second, partTime); link.longestQueue > limit {
+
+			limit := 2*time.Second + partTime
+			if partTime > time.Second {
+				limit = partTime
+			}
+			if link.longestQueue > limit {
 				t.Errorf("parts of %v made a queue of %v, want at most %v", partTime, link.longestQueue, limit)
 			}
 		})
