@@ -70,6 +70,33 @@ func TestGuestGetsNothingFromBeforeTheShare(t *testing.T) {
 	})
 }
 
+// A purge event has no key, but a stream that is filtered by key would confirm a guess by sending it.
+func TestGuestCannotGuessAKeyFromBeforeTheShare(t *testing.T) {
+	apitest.InHousehold(t, func(h *apitest.Household) {
+		const values = "/v1/lists/l/values/"
+		const purge = `"op":"purge"`
+		h.Must("ann", "PUT", values+"secret", "a")
+		h.Must("ann", "PUT", values+"kept", "b")
+		h.Must("ann", "DELETE", values+"secret", "")
+
+		h.Script("share l")
+		h.Token("phone", "bob", "ann/l")
+		h.Must("ann", "PUT", values+"later", "c")
+		h.Must("ann", "DELETE", values+"later", "")
+		h.Must("ann", "DELETE", values+"kept?purge=true", "")
+		h.Must("ann", "DELETE", "/v1/lists/l/trash/1", "")
+		h.Must("ann", "DELETE", "/v1/lists/l/trash/3", "")
+
+		for _, who := range []string{"bob", "phone"} {
+			h.As(who, "GET", sharedL+"/events?since=0&key=secret", "").Want(http.StatusOK, "").Omits(purge)
+			h.As(who, "GET", sharedL+"/events?since=0&prefix=s", "").Want(http.StatusOK, "").Omits(purge)
+			h.As(who, "GET", sharedL+"/events?since=0&key=kept", "").Contains(purge)
+			h.As(who, "GET", sharedL+"/events?since=0&key=later", "").Contains(purge)
+		}
+		h.As("ann", "GET", sharedL+"/events?since=0&key=secret", "").Contains(purge)
+	})
+}
+
 func TestOnlyANewShareBeginsAgain(t *testing.T) {
 	apitest.InHousehold(t, func(h *apitest.Household) {
 		h.Must("ann", "PUT", "/v1/lists/l/shares/bob", `{"may":"read"}`)
