@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -40,5 +41,26 @@ func TestBackupWithoutALeaderNamesTheFlag(t *testing.T) {
 	code := run(t.Context(), []string{"backup", "-", "--server", node.URL, "--timeout", "1s"}, nil, &out, &out, func(string) string { return "" })
 	if code != 5 || !strings.Contains(out.String(), "--consistency stale") {
 		t.Errorf("exit code %d: %s", code, &out)
+	}
+}
+
+func TestRestoreWithoutAnAnswerSaysWhatToDo(t *testing.T) {
+	const backup = "../../fsm/testdata/golden/v9/lists.backup"
+	const advice = "look at the lists, and restore again if they are not those of the backup"
+	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/v1/restore" {
+			_, _ = io.Copy(io.Discard, r.Body)
+			panic(http.ErrAbortHandler) // closes the connection
+		}
+		w.Header().Set("Content-Type", "application/json")
+		fmt.Fprint(w, "{}")
+	}))
+	defer node.Close()
+
+	var out strings.Builder
+	code := run(t.Context(), []string{"restore", backup, "--yes", "--server", node.URL}, nil, &out, &out, func(string) string { return "" })
+
+	if code != 5 || !strings.Contains(out.String(), advice) {
+		t.Errorf("restore ended with code %d and %q, want code 5 and %q", code, &out, advice)
 	}
 }
