@@ -5,7 +5,7 @@
 #   docker exec todod /todod user add ann    # prints a link for you
 #
 # For other devices, advertise an address that they reach, such as https://192.168.1.20:5454.
-FROM golang:1.26 AS build
+FROM golang:1.27 AS build
 WORKDIR /src
 COPY go.mod go.sum ./
 RUN go mod download

@@ -4,7 +4,6 @@
 package server
 
 import (
-	"os"
 	"runtime/debug"
 	"testing"
 )
@@ -12,6 +11,5 @@ import (
 // The tests collect garbage as rarely as a node does, which saves a tenth of their time.
 func TestMain(m *testing.M) {
 	debug.SetGCPercent(400)
-	os.Setenv("GODEBUG", os.Getenv("GODEBUG")+",tracebacklabels=1") // see nameInPanics; a go:debug line cannot set this
 	m.Run()
 }

@@ -44,7 +44,7 @@ func TestPanicNamesItsStory(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	firstGoroutine := regexp.MustCompile(`panic: forced by the story\s+goroutine .*"SIM_STORY": "([^"]+)"`)
+	firstGoroutine := regexp.MustCompile(`panic: forced by the story\s+goroutine .*\{SIM_STORY: "?([^"}]+)`)
 	for _, run := range []string{"the story", "its replay"} {
 		cmd := exec.Command(os.Args[0], "-test.run", "^TestSimulator$")
 		cmd.Env = append(os.Environ(), "SIM_STORY="+path, "TMPDIR="+dir)

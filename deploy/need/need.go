@@ -173,7 +173,7 @@ func Python(t testing.TB, module string) {
 	}
 }
 
-// HasNPM installs a package, such as tsdav@2.3.4, into dir and reports whether that worked. It calls Omit if not.
+// HasNPM installs a package, such as tsdav@2.5.2, into dir and reports whether that worked. It calls Omit if not.
 func HasNPM(t testing.TB, dir, name string) bool {
 	t.Helper()
 	if !HasPrograms(t, "node", "npm") {

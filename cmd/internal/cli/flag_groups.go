@@ -13,8 +13,11 @@ import (
 // flagGroups annotates a command with the groups of its flags. Each is a line with a title, a colon and the names.
 const flagGroups = "flag groups"
 
-// addFlagsByGroup lets help templates call flagsByGroup. cobra has one table for the whole process.
-var addFlagsByGroup = sync.OnceFunc(func() { cobra.AddTemplateFunc("flagsByGroup", flagsByGroup) })
+// addTemplateFuncs lets help templates call flagsByGroup and flagUsages. cobra has one table for the whole process.
+var addTemplateFuncs = sync.OnceFunc(func() {
+	cobra.AddTemplateFunc("flagsByGroup", flagsByGroup)
+	cobra.AddTemplateFunc("flagUsages", flagUsages)
+})
 
 // AddGroup adds commands that the help lists under one title. Groups appear in the order of the calls.
 func AddGroup(root *cobra.Command, title string, commands ...*cobra.Command) {
@@ -45,7 +48,7 @@ func flagsByGroup(cmd *cobra.Command, width int) string {
 				shown = append(shown, f.Name)
 			}
 		})
-		fmt.Fprintf(&text, "%s:\n%s\n", title, set.FlagUsagesWrapped(width))
+		fmt.Fprintf(&text, "%s:\n%s\n", title, flagUsages(set, width))
 	}
 	lastTitle := "Flags"
 	for line := range strings.Lines(cmd.Annotations[flagGroups]) {
@@ -55,4 +58,17 @@ func flagsByGroup(cmd *cobra.Command, width int) string {
 	}
 	addSection(lastTitle, func(string) bool { return true })
 	return text.String()
+}
+
+// flagUsages returns the help for a set of flags. It leaves out the "[=true|false]" that pflag writes after each switch.
+func flagUsages(flags *pflag.FlagSet, width int) string {
+	plain := pflag.NewFlagSet(flags.Name(), pflag.ContinueOnError)
+	flags.VisitAll(func(f *pflag.Flag) {
+		shown := *f
+		if f.Value.Type() == "bool" {
+			shown.Value = struct{ pflag.Value }{f.Value} // hides the method IsBoolFlag
+		}
+		plain.AddFlag(&shown)
+	})
+	return plain.FlagUsagesWrapped(width)
 }

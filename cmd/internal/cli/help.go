@@ -21,10 +21,10 @@ func layOutHelp(root *cobra.Command, out io.Writer) {
 		wrapHelp(root, min(columns, maxHelp))
 	}
 
-	addFlagsByGroup()
+	addTemplateFuncs()
 	patch := strings.NewReplacer(
 		"Flags:\n{{.LocalFlags.FlagUsages", fmt.Sprint("{{flagsByGroup . ", flagsWidth),
-		".FlagUsages", fmt.Sprint(".FlagUsagesWrapped ", flagsWidth))
+		".InheritedFlags.FlagUsages", fmt.Sprint("flagUsages .InheritedFlags ", flagsWidth))
 	root.SetUsageTemplate(patch.Replace(root.UsageTemplate()))
 }
 

@@ -171,7 +171,7 @@ func tsdav(t *testing.T) *device {
 	script, err := os.ReadFile("testdata/caldav/client.mjs")
 	must(t, err)
 	d := newDevice(t, map[string]string{"client.mjs": string(script)})
-	if !need.HasNPM(t, d.dir, "tsdav@2.3.4") {
+	if !need.HasNPM(t, d.dir, "tsdav@2.5.2") {
 		return nil
 	}
 	return d

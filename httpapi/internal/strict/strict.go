@@ -1,11 +1,12 @@
 // Package strict decodes JSON with the rules of encoding/json/v2. Its errors name the offending field.
 //
-// Names are case-sensitive. Unknown and duplicate names, invalid UTF-8 and trailing data are refused. With Go 1.27 the module
-// imported below becomes part of the standard library.
+// Names are case-sensitive. Unknown and duplicate names, invalid UTF-8 and trailing data are refused.
 package strict
 
 import (
 	stdjson "encoding/json"
+	"encoding/json/jsontext"
+	"encoding/json/v2"
 	"errors"
 	"fmt"
 	"io"
@@ -14,9 +15,6 @@ import (
 	"strconv"
 	"strings"
 	"time"
-
-	"github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
 
 	"todod/fsm/todo"
 )

@@ -136,7 +136,7 @@ func TestScreensAreAccessible(t *testing.T) {
 // fetchAxe installs axe-core with npm, once for all tests, and returns its script.
 var fetchAxe = sync.OnceValues(func() ([]byte, error) {
 	dir := filepath.Join(filepath.Dir(todod), "axe")
-	npm := exec.Command("npm", "install", "--prefix", dir, "--prefer-offline", "--no-audit", "--no-fund", "--ignore-scripts", "axe-core@4.14.1")
+	npm := exec.Command("npm", "install", "--prefix", dir, "--prefer-offline", "--no-audit", "--no-fund", "--ignore-scripts", "axe-core@4.14.2")
 	if out, err := npm.CombinedOutput(); err != nil {
 		return nil, fmt.Errorf("install axe-core: %w %s", err, out)
 	}

@@ -27,11 +27,11 @@ const (
 	returnPath   = "/v1/session/oidc/return"
 )
 
-// startProvider starts npm's oidc-provider, and returns its issuer. Release 8 is the last one that supports Node.js 20.
+// startProvider starts npm's oidc-provider, and returns its issuer.
 func startProvider(t *testing.T, redirect string) (issuer string, stop func()) {
 	t.Helper()
 	dir := t.TempDir()
-	need.NPM(t, dir, "oidc-provider@8.8.1")
+	need.NPM(t, dir, "oidc-provider@9.17.0")
 	script, err := os.ReadFile("testdata/provider.mjs")
 	must(t, err)
 	must(t, os.WriteFile(filepath.Join(dir, "provider.mjs"), script, 0o600))

@@ -21,7 +21,7 @@ import (
 )
 
 // checker is the npm package of the TypeScript compiler.
-const checker = "typescript@7.0.2"
+const checker = "typescript@7.1.2"
 
 // declarations is the file in src with the types of the texts. It is generated, and not committed.
 const declarations = "base/texts.d.ts"
