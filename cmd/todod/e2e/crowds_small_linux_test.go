@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"crypto/tls"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -13,7 +12,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"golang.org/x/net/http2"
 	"golang.org/x/net/http2/hpack"
@@ -45,7 +43,8 @@ func otherSmallCrowds() []smallCrowd {
 		{name: "6000 unfinished sign-ins", start: stalled(6000, signIn+strings.Repeat(" ", 64_000))},
 		{name: "6000 unread bodies", start: stalled(6000, strings.Replace(signIn, "session", "batch", 1))},
 		{name: "3000 unfinished headers", start: stalled(3000, unfinishedHeader)},
-		{name: "3000 unfinished headers of short lines", start: headersOfShortLines},
+		{name: "3000 unfinished headers of short lines", start: stalled(3000, headerOfShortLines(http.DefaultMaxHeaderValueCount))},
+		{name: "3000 headers of too many short lines", start: stalled(3000, headerOfShortLines(8000))},
 		{name: "2200 unfinished headers, HTTP2", start: unfinishedHTTP2Headers},
 		{name: "5000 puts of 5 bytes", start: putsFrom(5000, 5)},
 		{name: "2000 puts of 60000 bytes", atLeader: true, start: putsFrom(2000, 60_000)},
@@ -69,26 +68,14 @@ func stalled(count int, text string) func(*testing.T, crowdedNode) {
 	}
 }
 
-// headersOfShortLines sends the unfinished headers that take the most memory. Parsing them takes so much CPU time that a
-// follower can miss its leader's heartbeats. So it returns when the node has closed all of them, and is ready.
-func headersOfShortLines(t *testing.T, n crowdedNode) {
+// headerOfShortLines returns an unfinished header that takes the most memory and CPU time for its size.
+func headerOfShortLines(count int) string {
 	var header strings.Builder
 	header.WriteString("GET / HTTP/1.1\r\n")
-	for i := range 8000 {
+	for i := range count {
 		fmt.Fprintf(&header, "%x:\r\n", i)
 	}
-
-	conns := openStalledConns(t, n.HTTP, 3000, func(int) string { return header.String() })
-	deadline := time.Now().Add(waitTimeout)
-	for _, conn := range conns {
-		must(t, conn.SetReadDeadline(deadline))
-		if _, err := io.Copy(io.Discard, conn); errors.Is(err, os.ErrDeadlineExceeded) {
-			t.Fatal("an unfinished header keeps its connection")
-		}
-	}
-	waitFor(t, "the node to be ready", func() error {
-		return wantStatus(200)(n.requestWith(t.Context(), http.DefaultClient, "GET", "/readyz", ""))
-	})
+	return header.String()
 }
 
 // unfinishedHTTP2Headers opens connections that send the first 60,000 bytes of a header.
