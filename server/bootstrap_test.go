@@ -21,8 +21,7 @@ func TestBootstrapLogsEachObstacleOnce(t *testing.T) {
 		for i, id := range []string{"n1", "n2"} {
 			s.mustStart(id, func(c *Config) { c.Join, c.BootstrapExpect = []string{"n1:80", "n2:80", "n3:80"}, 3-i })
 		}
-		time.Sleep(2 * time.Minute)
-		synctest.Wait()
+		synctest.Sleep(2 * time.Minute)
 
 		for _, reason := range []string{
 			"it has --bootstrap-expect 3, and this node 2",
@@ -47,8 +46,7 @@ func TestUnreachableMemberIsLogged_Race_Slow(t *testing.T) {
 		s.log = slog.New(slog.NewTextHandler(&log, nil))
 		s.mustStart("n1", nil)
 		s.mustStart("n2", func(c *Config) { c.Join, c.AdvertiseRaft = []string{"n1:80"}, "nat:70" })
-		time.Sleep(2 * time.Minute)
-		synctest.Wait()
+		synctest.Sleep(2 * time.Minute)
 		if strings.Count(log.String(), "nat:70") != 1 || !strings.Contains(log.String(), "connection refused") {
 			t.Errorf("the log does not name nat:70 once, with its refused connection:\n%s", &log)
 		}

@@ -70,8 +70,7 @@ func (h *home) receive(_ context.Context, _ *fsm.Target, m *fsm.Message) error {
 // wantSent waits, and expects one new message for each text, in any order.
 func (h *home) wantSent(after time.Duration, want ...string) {
 	h.t.Helper()
-	time.Sleep(after)
-	synctest.Wait() // a message or a backup may fall on this instant
+	synctest.Sleep(after) // a message or a backup may fall on this instant
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	isMissing := func(text string) bool { return !strings.Contains(strings.Join(h.sent, "\n"), text) }

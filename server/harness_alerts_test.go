@@ -72,8 +72,7 @@ func withAlerts(t *testing.T, size int, set func(*Config), test func(*alertSim))
 // wantAlertsWithin waits, and expects exactly one new alert for each text.
 func (s *alertSim) wantAlertsWithin(wait time.Duration, want ...string) {
 	s.t.Helper()
-	time.Sleep(wait)
-	synctest.Wait() // a tick may fall on this instant
+	synctest.Sleep(wait) // a tick may fall on this instant
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if !slices.EqualFunc(s.got, want, strings.Contains) {

@@ -73,8 +73,7 @@ func (s *beatSim) setURL(url string) {
 // wantRecordsWithin waits, and expects exactly these new records.
 func (s *beatSim) wantRecordsWithin(wait time.Duration, want ...string) {
 	s.t.Helper()
-	time.Sleep(wait)
-	synctest.Wait() // a tick may fall on this instant
+	synctest.Sleep(wait) // a tick may fall on this instant
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if !slices.Equal(s.got, want) {

@@ -109,8 +109,7 @@ func (m *host) backup(ctx context.Context, to io.Writer) (fsm.BackupInfo, error)
 // passTime moves the cluster's time, and lets the schedule notice. Sleeping through days would take a step for each second.
 func (m *host) passTime(d time.Duration) {
 	m.skipped.Add(int64(d))
-	time.Sleep(2 * time.Second)
-	synctest.Wait()
+	synctest.Sleep(2 * time.Second)
 }
 
 // letScheduleRun gives the schedule the two seconds that it needs to act on a change.

@@ -105,14 +105,12 @@ func TestProcessLifetime(t *testing.T) {
 
 		time.Sleep(50 * time.Second)
 		_ = r.put("bob", "4") // resets the idle timeout of one minute
-		time.Sleep(59 * time.Second)
-		synctest.Wait()
+		synctest.Sleep(59 * time.Second)
 		if !r.Alive("bob") {
 			t.Error("the process expired early")
 		}
 
-		time.Sleep(2 * time.Second)
-		synctest.Wait()
+		synctest.Sleep(2 * time.Second)
 		if r.Alive("bob") {
 			t.Error("the process did not expire")
 		}

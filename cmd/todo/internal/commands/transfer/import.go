@@ -126,12 +126,11 @@ func (f *importFlags) readMap(ctx context.Context, c *api.Client) error {
 	}
 	f.Map = map[string]string{}
 	for _, pair := range f.columns {
-		equals := strings.LastIndexByte(pair, '=')
-		column := pair[:max(0, equals)] // empty if there is no "="
-		if _, twice := f.Map[column]; column == "" || twice {
+		column, field, found := strings.CutLast(pair, "=")
+		if _, twice := f.Map[column]; !found || column == "" || twice {
 			return cli.UsageError("--map must be COLUMN=FIELD, once for each column, such as --map 'Complete by=date'")
 		}
-		f.Map[column] = pair[equals+1:]
+		f.Map[column] = field
 	}
 	return nil
 }
