@@ -69,7 +69,7 @@ var rawRequests = []rawRequest{
 
 	{"another host's address", "GET http://evil.example/livez HTTP/1.1\r\nHost: HOST\r\n\r\n", []int{200, 404}},
 	{"this host's address", "GET http://HOST/livez HTTP/1.1\r\nHost: evil.example\r\n\r\n", []int{200, 404}},
-	{"a tunnel", "CONNECT HOST HTTP/1.1\r\nHost: HOST\r\n\r\n", []int{404, 404}},
+	{"a tunnel", "CONNECT HOST HTTP/1.1\r\nHost: HOST\r\n\r\n", []int{404}},
 	{"a proxy's request", "GET ftp://HOST/livez HTTP/1.1\r\nHost: HOST\r\n\r\n", []int{200, 404}},
 	{"HTTP/0.9", "GET /livez\r\n\r\n", []int{400}},
 	{"HTTP/2's preface", "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\x00\x00\x00\x04\x00\x00\x00\x00\x00", []int{404}},
@@ -108,7 +108,7 @@ func floodOfNames() string {
 // gzipBomb returns a gigabyte of zeros, compressed to a megabyte. A gzip file may have many members (RFC 1952, section 2.2).
 func gzipBomb() string {
 	var b bytes.Buffer
-	w := gzip.NewWriter(&b)
+	w, _ := gzip.NewWriterLevel(&b, gzip.BestCompression) // the level is valid
 	w.Write(make([]byte, 1<<20)) // writes to a buffer cannot fail
 	w.Close()
 	return strings.Repeat(b.String(), 900)
