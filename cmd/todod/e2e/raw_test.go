@@ -109,7 +109,7 @@ func floodOfNames() string {
 func gzipBomb() string {
 	var b bytes.Buffer
 	w, _ := gzip.NewWriterLevel(&b, gzip.BestCompression) // the level is valid
-	w.Write(make([]byte, 1<<20)) // writes to a buffer cannot fail
+	w.Write(make([]byte, 1<<20))                          // writes to a buffer cannot fail
 	w.Close()
 	return strings.Repeat(b.String(), 900)
 }

@@ -35,7 +35,7 @@ function isTurned(exif: Bytes): boolean {
 /** cleanPNG copies the chunks up to IEND. Each has a length, a type, its data and a checksum (PNG, section 5.3). */
 function cleanPNG(file: Bytes): Blob | undefined {
   const kept = [file.subarray(0, 8)];
-  for (let at = 8; ; ) {
+  for (let at = 8; ;) {
     const type = text(file, at + 4, 4);
     const chunk = file.subarray(at, at + 12 + viewOf(file).getUint32(at));
     if (type === "eXIf" && isTurned(chunk.subarray(8))) return undefined;
@@ -50,7 +50,7 @@ function cleanWebP(file: Bytes): Blob | undefined {
   const view = viewOf(file);
   const end = 8 + view.getUint32(4, true);
   const kept = [file.subarray(0, 12)];
-  for (let at = 12; at < end; ) {
+  for (let at = 12; at < end;) {
     const type = text(file, at, 4);
     const length = view.getUint32(at + 4, true);
     const chunk = file.subarray(at, at + 8 + length + (length % 2));

@@ -11,7 +11,7 @@ const uint24 = (file: DataView, at: number): number => uint16(file, at) + (file.
 
 /** jpegSize skips segments up to the frame header (ITU T.81, B.1.1). So it misses the thumbnail in the metadata. */
 function jpegSize(file: DataView): Size | undefined {
-  for (let at = 2; file.getUint8(at) === 0xff; ) {
+  for (let at = 2; file.getUint8(at) === 0xff;) {
     const marker = file.getUint8(at + 1);
     const isFrame = marker >> 4 === 0xc && ![0xc4, 0xc8, 0xcc].includes(marker);
     if (isFrame) return [file.getUint16(at + 7), file.getUint16(at + 5)];
@@ -26,7 +26,7 @@ function gifSize(file: DataView): Size | undefined {
   const flags = file.getUint8(10);
   let at = 13 + (flags & 0x80 ? 6 << (flags & 7) : 0); // after the colour table
   for (; file.getUint8(at) === 0x21; at++) {
-    for (at += 2; file.getUint8(at); ) at += 1 + file.getUint8(at); // the blocks of an extension
+    for (at += 2; file.getUint8(at);) at += 1 + file.getUint8(at); // the blocks of an extension
   }
   const side = (i: number): number =>
     Math.max(uint16(file, 6 + i), uint16(file, at + 1 + i) + uint16(file, at + 5 + i));

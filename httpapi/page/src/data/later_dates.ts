@@ -166,7 +166,7 @@ const isAtRest = (): boolean => connected() && fullyLoaded() && pending().length
 
 /** keepReading reads dates into known whenever some are needed. */
 async function keepReading(known: Signal<AllSeries>, need: () => Need | undefined): Promise<never> {
-  for (let pause = pauses.first; ; ) {
+  for (let pause = pauses.first; ;) {
     await until(() => isAtRest() && Boolean(need()?.[0].length));
     const [todos, days] = need() ?? [];
     if (!todos || !days) continue;

@@ -12,7 +12,7 @@ export async function getUpTo<Field extends string, Row>(
 ): Promise<Record<Field, Row[]> & { next?: string }> {
   type Page = Record<Field, Row[]> & { next?: string };
   const rows: Row[] = [];
-  for (let cursor = ""; ; ) {
+  for (let cursor = ""; ;) {
     const limit = String(Math.min(maxPage, most - rows.length));
     const page: Page = await get(path, { ...query, limit, ...(cursor && { cursor }) }, options);
     rows.push(...page[field]);

@@ -45,7 +45,7 @@ export function wordsField<T>({ label, placeholder, example, draft, read, submit
   let settled = Promise.resolve();
   const readTyped = async (): Promise<void> => {
     isReading = true;
-    for (let text = ""; typed() && typed() !== text; ) {
+    for (let text = ""; typed() && typed() !== text;) {
       text = typed();
       const meaning = await read(text).catch(() => undefined);
       if (typed() === text) reading.set(meaning);
