@@ -30,6 +30,9 @@ type Schema struct {
 	Additional  any          `json:"additionalProperties,omitempty"` // true, false, or the schema of all others
 	ByPattern   Map[*Schema] `json:"patternProperties,omitempty"`
 	Absent      bool         `json:"-"` // for a word: the Go type has this field, but the body must not
+
+	// OmitEmpty makes a client of oapi-codegen leave out a field that is not set. It would send null, which removes the value.
+	OmitEmpty bool `json:"x-omitempty,omitempty"`
 }
 
 // Types is one type or several alternatives.
@@ -159,6 +162,7 @@ func (s *Schemas) addFields(object *Schema, t reflect.Type, schemaName string, p
 		if nullRemoves || nilIsSent {
 			field = nullable(field)
 		}
+		field.OmitEmpty = optional && slices.Contains(field.Type, "null")
 		if !optional && !patch {
 			object.Required = append(object.Required, name)
 		}
