@@ -38,6 +38,7 @@ const (
 	format6 release = "c0264993"
 	format7 release = "06bdd87a" // 0.10.0
 	format8 release = "025488c1" // 0.12.0
+	format9 release = "9704c6bf" // 0.13.0
 	current release = "current"
 
 	// These releases have format 6 too.
@@ -48,12 +49,12 @@ const (
 	// This release has format 7 too.
 	release0110 release = "9884a249"
 
-	latest = format8
+	latest = format9
 )
 
 var (
 	// formats has the first release of each format, at the index of its cluster version.
-	formats  = []release{format0, format1, format2, format3, format4, format5, format6, format7, format8}
+	formats  = []release{format0, format1, format2, format3, format4, format5, format6, format7, format8, format9}
 	releases = selectReleases()
 
 	root, _               = filepath.Abs("../../..")
@@ -66,7 +67,7 @@ func selectReleases() []release {
 		return []release{format1, format5, latest}
 	}
 	upToFormat6 := formats[:format7.version()]
-	return slices.Concat(upToFormat6, []release{release070, release080, release090, format7, release0110, format8})
+	return slices.Concat(upToFormat6, []release{release070, release080, release090, format7, release0110, format8, format9})
 }
 
 // skipWithout skips a test if this run leaves out its release.
