@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -87,7 +88,7 @@ func (g *group) checkClaim() error {
 
 // checkSuperseded returns an error while this node yields, as an old copy or to a successor.
 func (g *group) checkSuperseded() error {
-	if err := g.checkClaim(); err != nil {
+	if err := cmp.Or(g.checkClaim(), g.checkLostFolder()); err != nil {
 		return err
 	}
 	return g.checkSuccessor()

@@ -160,7 +160,7 @@ func (p *Port) serverHandshake(conn secureConn) (*hello, error) {
 		refused = p.authorize(ctx, conn, self, request.from, inboundConn)
 	}
 	if refused != nil && refused.Reason == Group && p.cfg.Stranger != nil { // a node of another cluster
-		p.cfg.Stranger(request.from)
+		p.cfg.Stranger(request.from, request.text)
 	}
 	if refused == nil {
 		p.hints.learn(request.from.Node, Advertised, request.from.Addr)

@@ -40,8 +40,8 @@ type Config struct {
 	// Refused is called when a peer has refused this node.
 	Refused func(*Refused)
 	Log     *slog.Logger
-	// Stranger is called when a node of another cluster has called. It has proved its key. It may be nil.
-	Stranger func(Identity)
+	// Stranger is called when a node of another cluster has asked for the node wanted. It has proved its key. It may be nil.
+	Stranger func(caller Identity, wanted string)
 }
 
 // Port accepts connections from peers and opens connections to them.
