@@ -21,6 +21,7 @@ func isLeftOut(item todo.Item) bool { return item.Kind == leftOut }
 // purgeFinder tells which to-dos of one state were deleted permanently, alone, with their list or with the trash.
 type purgeFinder struct {
 	rows       rows
+	hid        bool                 // hidePurged has hidden an item
 	hasGarbage bool                 // some rows wait to be swept
 	numsByName map[string][]uint64  // cache for namesakes
 	renamed    map[uint64]listNames // cache for renamedLists
@@ -41,6 +42,7 @@ func (p *purgeFinder) hidePurged(c *Change, now int64) {
 		if item.Kind == todo.Delete || item.Kind == todo.Purge || !hasLastingText(item) || !p.isPurged(c, i) {
 			continue
 		}
+		p.hid = true
 		if item.Kind != todo.Move {
 			*item = todo.Item{Kind: leftOut}
 			continue

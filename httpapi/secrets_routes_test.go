@@ -25,6 +25,7 @@ var readsOfToDos = map[string][]string{
 	"listKeys":    {"/v1/lists/{list}/keys"},
 	"getKey":      {"/v1/lists/{list}/keys/{key}"},
 	"listValues":  {"/v1/lists/{list}/values"},
+	"watchValues": {"/v1/lists/{list}/watch"},
 	"getValue":    {"/v1/lists/{list}/values/{key}", "/v1/lists/{list}/values/{key}?rev={rev}"},
 
 	"listTrash":     {"/v1/lists/{list}/trash"},
