@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -20,55 +21,37 @@ import (
 type listing struct {
 	List     string      `json:"list"`
 	Rev      uint64      `json:"rev"`      // of the list's last change
-	Position string      `json:"position"` // of the first page, so that a watch also has the changes between the pages
+	Position string      `json:"position"` // of the values, from which a watch goes on
 	Values   []api.Value `json:"values"`
 }
 
-// getPrefix prints all values whose keys begin with prefix. Text and ndjson are printed page by page, so they need
-// little memory. The other formats need all pages at once.
+// getPrefix prints all values whose keys begin with prefix, as they were at one moment.
 func getPrefix(
 	ctx context.Context, a *app.App, c *api.Client, cmd *cobra.Command, list, prefix string, opt api.ReadOptions,
 ) error {
-	printsEachPage := a.Output == "text" || a.Output == "ndjson"
-	unprinted := listing{Values: []api.Value{}}
-	count := 0
-	for cursor, more := "", true; more; {
-		page, meta, err := c.Values(ctx, list, prefix, todo.MaxPage, cursor, opt)
-		if err == nil && count+len(page.Values) == 0 { // a missing list has an empty page too
-			_, _, err = c.List(ctx, list, opt)
-		}
-		if err != nil {
-			return withSharedListAdvice(ctx, a, c, list, err)
-		}
-		if cursor == "" {
-			unprinted.List, unprinted.Rev = page.List, page.Rev
-			unprinted.Position = meta.Position()
-		}
-		for _, v := range page.Values {
-			unprinted.Values = append(unprinted.Values, rowOf(v, a.Output))
-		}
-		count += len(page.Values)
-		cursor = page.Next
-		more = cursor != ""
-
-		if printsEachPage || !more {
-			if err := printValues(a, cmd, unprinted); err != nil {
-				return err
-			}
-			unprinted.Values = nil
-		}
+	info, _, err := c.List(ctx, list, opt) // a missing list would look like an empty one
+	if err != nil {
+		return withSharedListAdvice(ctx, a, c, list, err)
+	}
+	all, err := c.LoadValues(ctx, list, api.WatchedValues{Prefix: prefix, Consistency: opt.Consistency})
+	if err != nil {
+		return err
 	}
 
-	if count == 0 && a.OnScreen(cmd) {
+	out := listing{List: info.Name, Rev: info.Rev, Position: all.ID, Values: []api.Value{}}
+	for _, key := range slices.Sorted(maps.Keys(all.Put)) {
+		out.Values = append(out.Values, rowOf(all.Put[key], a.Output))
+	}
+	if len(out.Values) == 0 && a.OnScreen(cmd) {
 		terminal.PrintHint(cmd, "no key of the list %s begins with %q", list, prefix)
 	}
-	return nil
+	return printValues(a, cmd, out)
 }
 
 // rowOf returns a value of a listing as a format of --output shows it. Formats for people describe large text too.
 func rowOf(v api.Value, output string) api.Value {
 	isForPeople := output == "text" || output == "table"
-	if isForPeople && v.Bytes != nil {
+	if isForPeople && !todo.FitsNotes(v.Value) {
 		return api.Value{Key: v.Key, Value: todo.DescribeBytes([]byte(v.Value)), ETag: v.ETag}
 	}
 	return encodable(v)
