@@ -21,6 +21,7 @@ type ListSet2 uint32
 // The further settable fields of a list. Their order is stored in the log: add new ones at the end.
 const (
 	ListTZChosen ListSet2 = 1 << iota
+	ListValues
 
 	listSet2End
 )
@@ -53,6 +54,7 @@ var ListTable = []ListField{
 	{Set: ListSections, Since: 2, Name: "sections", Of: func(m *ListMore) any { return &m.Sections }},
 	{Set: ListView, Since: 2, Name: "view", Of: func(m *ListMore) any { return &m.View }},
 	{Set2: ListTZChosen, Since: 3, Name: "tz_chosen", Of: func(m *ListMore) any { return &m.TZChosen }},
+	{Set2: ListValues, Since: 10, Name: "values", Of: func(m *ListMore) any { return &m.Values }},
 }
 
 // Include adds a field to those that f changes.

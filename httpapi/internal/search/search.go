@@ -83,6 +83,9 @@ func (s *scan) each(wanted []term, visit visitor) error {
 		lists, more := s.view.Lists("", after, pageLists)
 		for i := range lists {
 			after = lists[i].Name
+			if lists[i].More.Get().Values {
+				continue
+			}
 			// A list counts as a row, so that a search of many empty lists also pauses for other scans.
 			if err := cmp.Or(s.eachInList(after, wanted, visit), s.countAndPause(1)); err != nil {
 				return err
