@@ -68,3 +68,8 @@ require (
 	k8s.io/utils v0.0.0-20260108192941-914a6e750570 // indirect
 	sigs.k8s.io/yaml v1.6.0 // indirect
 )
+
+require todod v0.0.0
+
+// The folder links only the Go client, so that etcd keeps its own versions of the libraries.
+replace todod => ./todod

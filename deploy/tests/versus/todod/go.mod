@@ -1,0 +1,3 @@
+module todod
+
+go 1.27.0
