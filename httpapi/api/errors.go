@@ -34,6 +34,9 @@ type Error struct {
 	RetryAfter time.Duration // how long to wait, or 0 if the node does not say
 	Err        error         // the underlying error, if no node answered or the context ended
 	Rev        uint64        // with CodeAnswerLost: Meta.Rev of the write
+
+	// AfterLostAnswer is set if an earlier try of the write may have been applied.
+	AfterLostAnswer bool
 }
 
 // Error is one sentence for a person.

@@ -8,8 +8,13 @@ import (
 	"iter"
 	"maps"
 	"math"
+	"net/http"
 	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
 	"time"
+	"unicode/utf8"
 
 	"todod/httpapi/api"
 )
@@ -21,38 +26,140 @@ var (
 	ErrLockLost       = api.ErrLockLost      // Lead could not keep its key
 )
 
-// Store is one list. It may be used concurrently.
+// Store is one list. It may be used concurrently. Create one for each list and share it, because it sends concurrent
+// calls of Get, Put and Delete together.
 type Store struct {
 	client *api.Client
 	list   string
+
+	writes    combiner[Op]
+	reads     combiner[*api.Value]
+	unsettled sync.Map    // by key: a channel that is closed when a write ends whose caller has left
+	wasLarge  atomic.Bool // the last value that Get returned
 }
 
+const (
+	// maxSmall is the size of the largest value that shares a request. A larger one is cheaper without JSON.
+	maxSmall = 8 << 10
+	// maxWriteBytes limits the keys and values of combined writes. Their log entry is smaller than that of the largest value.
+	maxWriteBytes = 400 << 10
+	// maxReadBytes limits the keys of combined reads. They are in the URL, for which proxies allow about 8 KiB.
+	maxReadBytes = 2 << 10
+)
+
 // New returns the store in a list, such as "ann/app". The first put creates the list.
-func New(client *api.Client, list string) *Store { return &Store{client, list} }
+func New(client *api.Client, list string) *Store {
+	s := &Store{client: client, list: list}
+	s.writes = combiner[Op]{sendAll: s.commit, maxBytes: maxWriteBytes, patience: client.Patience()}
+	s.reads = combiner[*api.Value]{sendAll: s.getAll, maxBytes: maxReadBytes, patience: client.Patience()}
+	return s
+}
 
 // Get returns the value of a key and its version, or ErrNotFound. The version of a missing key is "".
 func (s *Store) Get(ctx context.Context, key string) (value, version string, err error) {
-	value, meta, err := s.client.GetValue(ctx, s.list, key, api.ReadOptions{})
+	got := &api.Value{Key: key}
+	alone := func() error {
+		value, meta, err := s.client.GetValue(ctx, s.list, key, api.ReadOptions{})
+		got.Value, got.ETag = value, strings.Trim(meta.ETag, `"`)
+		return err
+	}
+	if s.wasLarge.Load() {
+		err = alone()
+	} else {
+		_, err = s.reads.do(ctx, got, len(key), alone)
+	}
+
 	if err != nil {
+		if e := api.AsError(err); e != nil {
+			e.Outcome = api.NotApplied // a read changes nothing
+		}
 		return "", "", err
 	}
-	return value, meta.ETag, nil
+	if got.ETag == "" {
+		return "", "", &api.Error{Status: http.StatusNotFound, Code: string(api.CodeNotFound), Outcome: api.NotApplied,
+			Detail: "the list has no value with this key"}
+	}
+	s.wasLarge.Store(len(got.Value) > maxSmall)
+	return got.Value, `"` + got.ETag + `"`, nil
+}
+
+// getAll fills in the values of the keys that exist.
+func (s *Store) getAll(ctx context.Context, wanted []*api.Value) error {
+	keys := make([]string, len(wanted))
+	for i, want := range wanted {
+		keys[i] = want.Key
+	}
+	found, err := s.client.GetValues(ctx, s.list, keys, api.ReadOptions{})
+	for _, want := range wanted {
+		*want = found[want.Key]
+	}
+	return err
 }
 
 // Put stores a value, which is any bytes up to 512 KiB.
 func (s *Store) Put(ctx context.Context, key, value string) error {
-	_, err := s.client.PutValue(ctx, s.list, key, value, api.WriteOptions{})
-	return err
+	if err := s.settle(ctx, key); err != nil {
+		return err
+	}
+	alone := func() error {
+		_, err := s.client.PutValue(ctx, s.list, key, value, api.WriteOptions{})
+		return err
+	}
+	if len(value) > maxSmall {
+		return alone()
+	}
+	return s.write(ctx, Put(key, value), len(value), alone)
 }
 
 // Delete deletes a key permanently. A missing key is no error.
-func (s *Store) Delete(ctx context.Context, key string) error { return s.Commit(ctx, Delete(key)) }
+func (s *Store) Delete(ctx context.Context, key string) error {
+	if err := s.settle(ctx, key); err != nil {
+		return err
+	}
+	return s.write(ctx, Delete(key), 0, func() error { return s.commit(ctx, []Op{Delete(key)}) })
+}
+
+// write performs a step without a condition, together with those of concurrent calls.
+func (s *Store) write(ctx context.Context, op Op, valueSize int, alone func() error) error {
+	key := op.command.Key
+	unsettled, err := s.writes.do(ctx, op, len(key)+valueSize, alone)
+	if unsettled != nil {
+		both := make(chan struct{})
+		earlier, hadEarlier := s.unsettled.Swap(key, both)
+		go func() {
+			<-unsettled
+			if hadEarlier {
+				<-earlier.(chan struct{})
+			}
+			s.unsettled.CompareAndDelete(key, both)
+			close(both)
+		}()
+	}
+	return err
+}
+
+// settle waits until no write of a key is retried for a caller that has left. Such a write must not undo the caller's next one.
+func (s *Store) settle(ctx context.Context, key string) error {
+	unsettled, ok := s.unsettled.Load(key)
+	if !ok {
+		return nil
+	}
+	select {
+	case <-unsettled.(chan struct{}):
+		return nil
+	case <-ctx.Done():
+		return endedError(ctx, api.NotApplied)
+	}
+}
 
 // Op is one step of Commit.
 type Op struct{ command api.Command }
 
 // Put is the step that stores a value.
 func Put(key, value string) Op {
+	if utf8.ValidString(value) {
+		return Op{api.Command{Op: "put", Key: key, Value: &value}}
+	}
 	return Op{api.Command{Op: "put", Key: key, Base64: new(base64.StdEncoding.EncodeToString([]byte(value)))}}
 }
 
@@ -77,12 +184,21 @@ func If(key, version string) Op {
 
 // Commit applies all steps or none. It fails with ErrChanged if an If does not hold.
 func (s *Store) Commit(ctx context.Context, ops ...Op) error {
-	var batch api.Batch
 	for _, op := range ops {
-		op.command.List = s.list
-		batch.Commands = append(batch.Commands, op.command)
+		if err := s.settle(ctx, op.command.Key); err != nil {
+			return err
+		}
 	}
-	_, _, err := s.client.Batch(ctx, batch, api.WriteOptions{})
+	return s.commit(ctx, ops)
+}
+
+func (s *Store) commit(ctx context.Context, ops []Op) error {
+	commands := make([]api.Command, len(ops))
+	for i := range ops {
+		commands[i] = ops[i].command
+		commands[i].List = s.list
+	}
+	_, err := s.client.Apply(ctx, api.Batch{Commands: commands}, api.WriteOptions{})
 	return err
 }
 
