@@ -3,13 +3,14 @@ package fsm
 import (
 	"slices"
 
+	"todod/fsm/internal/rule"
 	"todod/fsm/todo"
 )
 
 // A program may put a value many times a second, and its records would soon push people's changes out of the history.
 // So the record of a put that replaces a young value is brief: it has two placeholders in place of the texts. Readers take
 // the texts from the rows of tabChange, for as long as those are kept. Brief records of very many keys could still fill the
-// history. So once it is half full, a busy key gets none.
+// history. So once it is half full, a busy key gets none. In a list of values it never gets one.
 
 const (
 	// youngValue is the age in ms below which a value is replaced with a brief record.
@@ -28,8 +29,9 @@ func replacesYoungValue(t *todo.Trace, e *todo.TxnEntry) bool {
 
 // addBriefTrace is addTrace for a put that has replaced a young value.
 func (r *Replica) addBriefTrace(e *todo.TxnEntry, t *todo.Trace) {
-	if r.meta.HistoryBytes > r.limits.historyBytes/2 && r.nextTrace(e, t.Rev).count > busyKey {
-		r.anchorAt(tracePlace{e.Old.Rev, e.Num, e.Entry.ID}) // the entry's rev no longer leads to its history
+	next := r.nextTrace(e, t.Rev)
+	if next.count > busyKey && r.omitsBusyKeys(e.Num) {
+		r.anchorAt(tracePlace{next.previousRev, e.Num, e.Entry.ID}) // the entry's rev no longer leads to its history
 		return
 	}
 
@@ -40,7 +42,16 @@ func (r *Replica) addBriefTrace(e *todo.TxnEntry, t *todo.Trace) {
 	if savesRoom && hasOnlyText && oldChangeIsKept {
 		setNotes(t, oldTextGone, newTextGone)
 	}
-	r.addTrace(e, t)
+	r.addTraceAs(next, e, t)
+}
+
+// omitsBusyKeys reports whether the busy keys of a list that the command changed get no brief records.
+func (r *Replica) omitsBusyKeys(listNum uint64) bool {
+	if r.meta.HistoryBytes > r.limits.historyBytes/2 {
+		return true
+	}
+	holdsValues := func(l todo.List) bool { return l.Num == listNum && l.More.Get().Values }
+	return r.follows(rule.BusyValues) && slices.ContainsFunc(r.txn.Lists, holdsValues)
 }
 
 func isBrief(t *todo.Trace) bool {
