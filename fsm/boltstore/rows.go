@@ -20,6 +20,7 @@ type fileRows struct {
 	bucket *bolt.Bucket
 	lookup *bolt.Cursor   // shared by all lookups, because bolt's Get allocates a cursor each time
 	spare  []*bolt.Cursor // cursors of finished scans, for reuse
+	found  *foundRows     // set only for the applier
 
 	// These are set only for views.
 	flush   uint64          // the flush that wrote the rows
@@ -43,12 +44,25 @@ func (f *fileRows) cursor() *bolt.Cursor {
 	return c
 }
 
+// foundRows caches the lookups of one transaction by the hash of the key. A command reads most rows before it replaces them.
+type foundRows [512]foundRow
+
+// foundRow points into the file's map.
+type foundRow struct{ key, row []byte }
+
 func (f *fileRows) get(key string) []byte {
-	k, v := f.lookup.Seek(sharedBytes(key))
-	if string(k) != key {
-		return nil
+	slot := &foundRow{}
+	if f.found != nil {
+		slot = &f.found[Hash(key, nil)%uint64(len(f.found))]
 	}
-	return v
+	if string(slot.key) != key {
+		k, v := f.lookup.Seek(sharedBytes(key))
+		if string(k) != key {
+			return nil
+		}
+		*slot = foundRow{k, v}
+	}
+	return slot.row
 }
 
 func (r *Rows) file() *fileRows {

@@ -16,6 +16,7 @@ func (s *Store) fileRows() *fileRows {
 			panic(storageError{fmt.Errorf("read the replica: %w: %w", err, ErrStorage)})
 		}
 		s.tx, s.inFile = tx, newFileRows(tx.Bucket(rowsBucket))
+		s.inFile.found = &s.found
 	}
 	return s.inFile
 }
