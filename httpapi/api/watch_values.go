@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"iter"
 	"net/url"
@@ -49,23 +48,25 @@ func (c *Client) WatchValues(ctx context.Context, list string, which WatchedValu
 	setNonEmpty(sub.query, "consistency", which.Consistency)
 
 	return func(yield func(ValueChange, error) bool) {
-		var change ValueChange
+		var parts []ValueEvent // of the next change
 		err := checkPath(sub.path)
 		var decodeErr error
 		if err == nil {
 			err = c.follow(ctx, sub, func(f frame) bool {
 				var event ValueEvent
-				if decodeErr = json.Unmarshal(f.data, &event); decodeErr != nil {
+				if decodeErr = unmarshal(f.data, &event); decodeErr != nil {
 					return false
 				}
-				change.add(event)
+				if event.Reset {
+					parts = nil
+				}
+				parts = append(parts, event)
 				if event.More {
 					return true
 				}
-				whole := change
-				whole.ID = f.id
-				change = ValueChange{}
-				return yield(whole, nil)
+				change := merge(f.id, parts)
+				parts = nil
+				return yield(change, nil)
 			})
 		}
 		if decodeErr != nil {
@@ -77,24 +78,29 @@ func (c *Client) WatchValues(ctx context.Context, list string, which WatchedValu
 	}
 }
 
-// add merges an event into the change.
-func (c *ValueChange) add(event ValueEvent) {
-	if event.Reset || c.Put == nil {
-		*c = ValueChange{Reset: event.Reset, Put: map[string]Value{}}
+// merge returns the change that some events make together. Its map never grows, because that would cost more than decoding.
+func merge(id string, parts []ValueEvent) ValueChange {
+	count := 0
+	for _, part := range parts {
+		count += len(part.Put)
 	}
-	for _, p := range event.Put {
-		value := Value{Key: p.Key, Value: string(p.Base64), ETag: p.ETag, TTL: p.TTL}
-		if p.Value != nil {
-			value.Value = *p.Value
+	c := ValueChange{ID: id, Reset: parts[0].Reset, Put: make(map[string]Value, count)}
+	for _, part := range parts {
+		for _, p := range part.Put {
+			value := Value{Key: p.Key, Value: string(p.Base64), ETag: p.ETag, TTL: p.TTL}
+			if p.Value != nil {
+				value.Value = *p.Value
+			}
+			c.Put[p.Key] = value
 		}
-		c.Put[p.Key] = value
+		for _, key := range part.Deleted {
+			delete(c.Put, key)
+		}
+		if !c.Reset {
+			c.Deleted = part.Deleted
+		}
 	}
-	for _, key := range event.Deleted {
-		delete(c.Put, key)
-	}
-	if !c.Reset {
-		c.Deleted = event.Deleted
-	}
+	return c
 }
 
 // LoadValues returns the selected keys with their values, as they were at one moment.

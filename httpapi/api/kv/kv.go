@@ -226,9 +226,11 @@ func (s *Store) List(ctx context.Context, prefix string) (map[string]string, err
 	if err != nil {
 		return nil, err
 	}
-	state := State{Values: map[string]string{}}
-	state.apply(all)
-	return state.Values, nil
+	values := make(map[string]string, len(all.Put))
+	for key, put := range all.Put {
+		values[key] = put.Value
+	}
+	return values, nil
 }
 
 // State is what Follow yields.

@@ -1,14 +1,11 @@
 package changes
 
 import (
-	"encoding/json/v2"
 	"maps"
 	"math"
 	"net/http"
 	"slices"
 	"strings"
-	"unicode"
-	"unicode/utf8"
 
 	"todod/fsm"
 	"todod/fsm/todo"
@@ -101,7 +98,7 @@ func (f *follower) readValues(view *fsm.View) error {
 	v := f.values
 	part, ok := f.changedValues(view)
 	if !ok {
-		part = api.ValueEvent{Reset: true}
+		part = valueEvent{reset: true}
 		*v = valueStream{loading: true}
 		f.readRev = view.Rev()
 		f.changes, _ = view.Follow(f.list, f.readRev)
@@ -113,22 +110,22 @@ func (f *follower) readValues(view *fsm.View) error {
 	if f.readRev == view.Rev() {
 		view.LimitPages(f.req.HTTP.Context(), sendChunk)
 		v.loading = view.PageOfKeys(f.list, f.keys.prefix, v.lastKey, math.MaxInt, func(e *todo.Entry) {
-			v.lastKey = strings.Clone(e.More.UID)
+			v.lastKey = e.More.UID
 			if f.keys.has(v.lastKey) {
-				pair, _ := pairOf(view, e) // an entry holds its bytes
-				part.Put = append(part.Put, pair)
+				part.add(view, e) // an entry holds its bytes
 			}
 		})
+		v.lastKey = strings.Clone(v.lastKey)   // it must outlive the view
 		v.loading = v.loading && !f.keys.exact // such a key is the first with its prefix
 	}
-	part.More = v.loading
+	part.more = v.loading
 	f.appendValues(f.readRev, part)
 	return nil
 }
 
 // changedValues encodes an event for each change after f.sentRev. During a load it returns their net effect instead.
 // ok is false if events cannot describe the changes, so that the client must load again.
-func (f *follower) changedValues(view *fsm.View) (part api.ValueEvent, ok bool) {
+func (f *follower) changedValues(view *fsm.View) (part valueEvent, ok bool) {
 	if f.values.needsReset || f.changes.Renamed(f.sentRev) { // the stream follows the name, and not the list
 		return part, false
 	}
@@ -193,14 +190,47 @@ func (f *follower) wantsValue(item *todo.Item) bool {
 	return item.Pair != todo.PairKept
 }
 
-func (f *follower) appendValues(rev uint64, event api.ValueEvent) {
-	if event.More {
-		f.unsent = append(f.unsent, noPosition...)
-	} else {
-		f.unsent = wire.AppendEventID(f.unsent, f.epoch, rev)
+// valueEvent is an api.ValueEvent whose pairs are encoded.
+type valueEvent struct {
+	reset, more bool
+	put         []byte // the field with its open array; nil if it is empty
+	deleted     []string
+}
+
+// add puts the key and the value of an entry. It returns false if the bytes are no longer kept.
+func (event *valueEvent) add(view *fsm.View, e *todo.Entry) (kept bool) {
+	if event.put == nil {
+		event.put = []byte(`,"put":[`)
 	}
-	data, _ := json.Marshal(event) // all its texts are UTF-8
-	f.unsent = append(append(append(f.unsent, "\ndata: "...), data...), "\n\n"...)
+	event.put, kept = wire.AppendPair(event.put, view, e)
+	return kept
+}
+
+func (f *follower) appendValues(rev uint64, event valueEvent) {
+	b := slices.Grow(f.unsent, len(event.put)+128)
+	if event.more {
+		b = append(b, noPosition...)
+	} else {
+		b = wire.AppendEventID(b, f.epoch, rev)
+	}
+	b = append(b, "\ndata: "...)
+
+	first := len(b) // each field begins with a comma, and the first comma becomes the brace
+	if event.reset {
+		b = append(b, `,"reset":true`...)
+	}
+	if event.put != nil {
+		b = append(append(b, event.put...), ']')
+	}
+	b = wire.AppendTexts(b, `,"deleted":`, event.deleted)
+	if event.more {
+		b = append(b, `,"more":true`...)
+	}
+	if len(b) == first {
+		b = append(b, ',')
+	}
+	b[first] = '{'
+	f.unsent = append(b, "}\n\n"...)
 }
 
 // netEffect is the last state of each key that some items changed.
@@ -234,38 +264,15 @@ func sizeOf(e *todo.Entry) int {
 }
 
 // take returns the effect as an event, and empties n. kept is false if the bytes of a value are no longer kept.
-func (n *netEffect) take(view *fsm.View) (event api.ValueEvent, kept bool) {
+func (n *netEffect) take(view *fsm.View) (event valueEvent, kept bool) {
 	for _, key := range slices.Sorted(maps.Keys(n.entries)) {
 		if n.entries[key] == nil {
-			event.Deleted = append(event.Deleted, key)
-			continue
-		}
-		pair, kept := pairOf(view, n.entries[key])
-		if !kept {
+			event.deleted = append(event.deleted, key)
+		} else if !event.add(view, n.entries[key]) {
 			return event, false
 		}
-		event.Put = append(event.Put, pair)
 	}
 	clear(n.entries)
 	n.size = 0
 	return event, true
 }
-
-// pairOf returns the key and the value of an entry, in memory of their own. kept is false if the bytes are no longer kept.
-func pairOf(view *fsm.View, e *todo.Entry) (pair api.Pair, kept bool) {
-	pair = api.Pair{Key: strings.Clone(e.More.UID), ETag: string(wire.AppendETagText(nil, view.Epoch(), e.Rev)), TTL: e.More.TTL}
-	ref := e.More.BytesRef()
-	if ref.Size == 0 {
-		pair.Value = new(strings.Clone(e.More.Notes))
-		return pair, true
-	}
-	data, kept := view.AppendBytes(nil, ref)
-	if text := string(data); utf8.ValidString(text) && !strings.ContainsFunc(text, isControl) {
-		pair.Value = &text
-	} else {
-		pair.Base64 = data
-	}
-	return pair, kept
-}
-
-func isControl(r rune) bool { return unicode.IsControl(r) && r != '\t' && r != '\n' && r != '\r' }
