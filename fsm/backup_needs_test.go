@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"io"
 	"testing"
 
 	"todod/fsm/todo"
@@ -19,4 +20,32 @@ func TestBackupNeedsCoversItsContent(t *testing.T) {
 			t.Errorf("backups hold the field %s of version %d, and claim to need %d", field.Name, field.Since, needs)
 		}
 	}
+}
+
+func TestBackupNeedsVersion10OnlyForAListOfValues(t *testing.T) {
+	n := newCurrentNode(t)
+	wantNeeds := func(when string, want uint64) {
+		t.Helper()
+		about, err := n.r.Backup(io.Discard, BackupInfo{})
+		if err != nil || about.Needs != want {
+			t.Fatalf("%s, a backup needs version %d (%v), want %d", when, about.Needs, err, want)
+		}
+	}
+	do := func(op todo.Op) {
+		t.Helper()
+		n.want(todo.OK, todoCommand(op))
+	}
+
+	do(addOp("home", "milk"))
+	do(valueOp("home", "wifi", "secret", 0))
+	wantNeeds("with a value among to-dos", 5)
+
+	do(valueOp("app", "k", "up", 0))
+	wantNeeds("with a list of values", 10)
+	do(deleteListOp("app"))
+	wantNeeds("with a list of values in the trash", 10)
+
+	do(untrashListOp("app", ""))
+	do(addOp("app", "restart it"))
+	wantNeeds("after the list got a to-do", 5)
 }
