@@ -221,7 +221,10 @@ func (a *actor) changesOwnLists(op *todo.Op) bool {
 func (a *actor) authorizeListOp(op *todo.Op) todo.Code {
 	switch owner, _ := a.owner(op.List); op.Kind {
 	case todo.PatchList:
-		if op.ListFields != nil && a.rightTo(owner, op.List) != todo.Own { // a guest may not change the time zone
+		if op.ListFields != nil && a.rightTo(owner, op.List) != todo.Own { // a guest may not change the mark or the time zone
+			if a.changesMark(op) {
+				return NotOwnersMark
+			}
 			return a.authorizeGuestsZone(op)
 		}
 	case todo.UntrashList:
@@ -330,6 +333,9 @@ func (a *actor) mayUndo(rev uint64) todo.Code {
 		change := item.ListChange
 		zoneChanged := change != nil && (change.From.TZ != change.To.TZ || change.From.TZChosen != change.To.TZChosen)
 		if zoneChanged && a.follows(rule.OwnerSetsZone) { // from version 2 only the owner may change the time zone
+			needs = todo.Own
+		}
+		if change != nil && change.From.Values != change.To.Values {
 			needs = todo.Own
 		}
 

@@ -228,6 +228,7 @@ var goldenSteps = []func(n *node){
 	goldenDefaultReminders, goldenMovedReminders, goldenRedoneMoves, goldenKeys, goldenMissingTodos, goldenLinkedSweep,
 	goldenAnchors, goldenReplayedReminder, goldenIdleToken, goldenAuditedMembers, goldenFullHistory, goldenLifetimes,
 	goldenSkippedRevs, goldenBriefRecords, goldenPurgingDelete,
+	goldenValueLists,
 }
 
 // goldenHistory applies a command of every type and version that this release proposes.

@@ -19,9 +19,9 @@ import (
 var readsOfToDos = map[string][]string{
 	"listEntries": {"/v1/lists/{list}/entries"},
 	"getEntry":    {"/v1/lists/{list}/entries/{id}"},
-	"findEntries": {"/v1/entries", "/v1/entries?filter=xx"},
+	"findEntries": {"/v1/entries", "/v1/entries?filter=xx", "/v1/entries?values=true"},
 	"bookEntries": {"/entries?list={list}&date={today}"},
-	"search":      {"/v1/search?q=xx{kind}xx"},
+	"search":      {"/v1/search?q=xx{kind}xx&values=true"},
 	"listKeys":    {"/v1/lists/{list}/keys"},
 	"getKey":      {"/v1/lists/{list}/keys/{key}"},
 	"listValues":  {"/v1/lists/{list}/values"},
@@ -29,7 +29,7 @@ var readsOfToDos = map[string][]string{
 	"getValue":    {"/v1/lists/{list}/values/{key}", "/v1/lists/{list}/values/{key}?rev={rev}"},
 
 	"listTrash":     {"/v1/lists/{list}/trash"},
-	"allTrash":      {"/v1/trash"},
+	"allTrash":      {"/v1/trash?values=true"},
 	"entryHistory":  {"/v1/lists/{list}/entries/{id}/history"},
 	"activity":      {"/v1/lists/{list}/activity"},
 	"listComments":  {"/v1/lists/{list}/entries/{id}/comments"},

@@ -38,6 +38,14 @@ func (m *memory) UID(num uint64, uid string) uint64 {
 	return 0
 }
 
+func (m *memory) Scan(num uint64, visit func(e *Entry, rowSize int) bool) {
+	for key, e := range m.entries {
+		if key.num == num && !visit(&e, e.Size()) {
+			return
+		}
+	}
+}
+
 func (m *memory) File(num uint64, file string) uint64 {
 	for key, e := range m.entries {
 		if key.num == num && e.More.Get().File == file {

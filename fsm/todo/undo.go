@@ -122,6 +122,10 @@ func (tx *Txn) undoList(c *ListChange, name string, rev uint64) bool {
 	}
 	current := list.More.Get()
 	more, complete := c.revert(current)
+	if _, code := tx.checkMark(&list, &more); code != OK { // the list has got a to-do since
+		more.Values = false
+		complete = false
+	}
 	if more != current {
 		list.More = more.orNil()
 		list.Rev = rev

@@ -6,13 +6,22 @@ import (
 	"todod/fsm/internal/rule"
 )
 
-// A list that puts of values create is marked with ListMore.Values. It loses the mark with its first to-do, so the mark
-// never hides one.
+// A list of values has the mark ListMore.Values, and views of several lists skip it. The put of a value sets the mark if it
+// creates the list, and so may the owner. A marked list never holds a to-do: the command that brings one clears the mark.
 
-// IsPlainValue reports whether an entry is a value that no person has made a to-do.
+// ValueListsSince is the cluster version that the mark needs.
+const ValueListsSince = uint64(rule.ListsOfValues)
+
+// MaxMarkBytes limits the stored size of a list that the owner can mark, because Apply reads all its entries.
+const MaxMarkBytes = 128 << 20
+
+// IsPlainValue reports whether an entry is a value, and not a person's to-do. Its title is its key, and it has no date, start,
+// priority, reminder, assignee, parent or comment. It may be done, and may have tags. The entry does not tell whether it has
+// subtasks, which are to-dos themselves.
 func (e *Entry) IsPlainValue() bool {
 	more := e.More.Get()
-	return e.HasOnlyValueFields() && more.Parent == 0 && more.Assignee == "" && len(more.Remind) == 0
+	isPlanned := more.Start != "" || more.Priority != 0 || len(more.Remind) > 0 || more.Assignee != ""
+	return e.HasOnlyValueFields() && !isPlanned && more.Parent == 0
 }
 
 // MarkToDo tells the put of a to-do whose title is its key from the put of a value, which is otherwise equal.
@@ -23,43 +32,81 @@ func (op *Op) MarkToDo() {
 	}
 }
 
-func (op *Op) namesValue() bool {
+// isMeantAsValue reports whether the operation puts a value, and lacks the mark of MarkToDo.
+func (op *Op) isMeantAsValue() bool {
 	return op.putsValue() && (op.Fields.Set&FieldTTL == 0 || op.setsTTL())
 }
 
-// markValueLists sets or clears the mark of each list that the command changed. It returns a change for each cleared mark,
-// so that clients show the list.
-func (tx *Txn) markValueLists(cmd *Command, rev uint64) (changes []Item) {
-	if !tx.follows(rule.ListsOfValues) {
-		return nil
+// noteAdded follows an operation that has added an entry. A value marks the list that it has created. Any other entry counts as
+// a to-do even if its title is its key, except in an import, which adds values and to-dos alike.
+func (tx *Txn) noteAdded(cmd *Command, op *Op, createdList bool) {
+	list := &tx.Lists[tx.listIndex[op.List]]
+	more := list.More.Get()
+	switch {
+	case !op.isMeantAsValue():
+		if more.Values && !cmd.Quiet {
+			tx.gotToDo = append(tx.gotToDo, list.Num)
+		}
+	case createdList && tx.follows(rule.ListsOfValues):
+		more.Values = true
+		list.More = &more
 	}
+}
+
+// checkMark refuses to mark a list that has a to-do, and returns that to-do. It reads the list as it was before the command.
+// unmarkLists sees to the to-dos that the command adds.
+func (tx *Txn) checkMark(list *List, more *ListMore) (item Item, code Code) {
+	if !more.Values || list.More.Get().Values {
+		return Item{}, OK
+	}
+	readBytes := 0
+	tx.view.Scan(list.Num, func(e *Entry, rowSize int) bool {
+		readBytes += rowSize
+		if !e.IsPlainValue() {
+			item = Item{Kind: Put, List: list.Name, Entry: e.Clone()}
+			code = HasToDo
+		} else if readBytes > MaxMarkBytes {
+			code = TooLargeToMark
+		}
+		return code == OK
+	})
+	return item, code
+}
+
+// unmarkLists clears the mark of each list to which the command gave a to-do. It returns a change for each, so that clients show
+// the list. It asks for no rule, because a command of an older version may arrive after the first list was marked.
+func (tx *Txn) unmarkLists(rev uint64) (changes []Item) {
 	for i := range tx.Lists {
 		list := &tx.Lists[i]
 		more := list.More.Get()
-		switch {
-		case !list.exists() || list.InTrash():
-		case more.Values && tx.gotToDo(cmd, list):
-			more.Values = false
-			list.More = more.orNil()
-			changes = append(changes, Item{
-				Kind: PatchList, List: list.Name, Entry: Entry{Rev: rev}, Origin: Ref{List: list.Name}, Changed: true,
-				ListChange: &ListChange{Num: list.Num}, // names no field, so an undo leaves the list visible
-			})
-		case list.Num >= tx.view.NextNum() && list.Entries > 0 && !tx.gotToDo(cmd, list):
-			more.Values = true
-			list.More = &more
+		if !more.Values || !tx.gaveToDo(list.Num) {
+			continue
 		}
+		more.Values = false
+		list.More = more.orNil()
+
+		isNew := list.Num >= tx.view.NextNum()
+		if isNew || list.InTrash() { // no client has hidden it
+			continue
+		}
+		changes = append(changes, Item{
+			Kind:       PatchList,
+			List:       list.Name,
+			Entry:      Entry{Rev: rev},
+			Origin:     Ref{List: list.Name},
+			Changed:    true,
+			ListChange: &ListChange{Num: list.Num}, // names no field, so an undo leaves the list visible
+		})
 	}
 	return changes
 }
 
-// gotToDo reports whether the command gave a list a to-do, or made one of a value.
-func (tx *Txn) gotToDo(cmd *Command, list *List) bool {
-	addsToDo := slices.ContainsFunc(cmd.Ops, func(op Op) bool {
-		mayAdd := op.Kind == Add || op.Kind == Put || op.Create
-		return op.List == list.Name && mayAdd && !op.namesValue()
-	})
-	return addsToDo || slices.ContainsFunc(tx.Entries, func(e TxnEntry) bool {
-		return e.Num == list.Num && !e.Gone && !e.Entry.IsPlainValue()
-	})
+// gaveToDo reports whether the command gave a list a to-do, or made one of a value.
+func (tx *Txn) gaveToDo(listNum uint64) bool {
+	for i := range tx.Entries {
+		if e := &tx.Entries[i]; e.Num == listNum && !e.Gone && !e.Entry.IsPlainValue() {
+			return true
+		}
+	}
+	return slices.Contains(tx.gotToDo, listNum)
 }

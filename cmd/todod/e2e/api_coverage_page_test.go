@@ -8,6 +8,18 @@ import (
 	"todod/httpapi/api"
 )
 
+// listOfValues marks a list, and reads all lists with it.
+func (d *day) listOfValues() {
+	list := d.list("settings")
+	d.send(201, "POST", "/v1/lists", fmt.Sprintf(`{"name":%q,"values":true}`, list))
+	d.send(201, "PUT", d.path("settings", "/values/thermostat"), "21")
+	d.send(200, "PATCH", d.path("settings", ""), `{"values":true}`)
+	d.page("/v1/entries", []string{"prefix", list})
+	d.page("/v1/entries", []string{"prefix", list, "values", "true"}, "thermostat")
+	d.read("/v1/search", "q", "thermostat", "values", "true")
+	d.read("/v1/trash", "values", "true")
+}
+
 // pageAndReminders exercises the routes for the web page and for reminders.
 func (d *day) pageAndReminders() {
 	list := d.list("evening")
@@ -35,6 +47,7 @@ func (d *day) pageAndReminders() {
 	d.wantPagesOfOne(d.path("evening", "/activity"), "changes", 2)
 	d.read(d.path("evening", "/activity"), "by", "eve")
 	d.read("/v1/trash")
+	d.listOfValues()
 	if page := decoded[api.FoundTrash](d.walk, d.sendOK("GET", "/v1/trash?limit=1", "")); page.Next == "" {
 		d.t.Error("the trash has one page")
 	} else {

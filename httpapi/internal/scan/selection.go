@@ -27,6 +27,7 @@ type Selection struct {
 	Expr       *filter.Expr   // nil for all
 	Order      filter.Order   // nil for the order of the replica
 	ByKey      bool           // in the order of the keys, and only entries that have one
+	WithValues bool           // a scan of several lists includes the lists of values
 	Fields     []string       // nil for all
 	Zone       *time.Location // nil means the zone of each list
 	Now        time.Time      // of the first page, so that today is the same day on all pages

@@ -40,6 +40,8 @@ type Query struct {
 	After *Hit         // the last match of the previous page; nil for the first page
 	Pause func() error // called periodically during a long search; an error ends the search
 	Cache *Cache       // nil for none; it changes no result
+
+	WithValues bool // a search of all lists includes the lists of values
 }
 
 // Hits returns the best matches in a view, up to one more than the limit. If nothing matches, it tries parts of words and
@@ -83,7 +85,7 @@ func (s *scan) each(wanted []term, visit visitor) error {
 		lists, more := s.view.Lists("", after, pageLists)
 		for i := range lists {
 			after = lists[i].Name
-			if lists[i].More.Get().Values {
+			if lists[i].More.Get().Values && !s.WithValues {
 				continue
 			}
 			// A list counts as a row, so that a search of many empty lists also pauses for other scans.

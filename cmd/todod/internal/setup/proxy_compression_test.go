@@ -25,6 +25,7 @@ func (l *proxyLab) checkConditionalWrites(start proxyStarter) {
 
 	const vtodo = "BEGIN:VCALENDAR\r\nVERSION:2.0\r\nPRODID:test\r\nBEGIN:VTODO\r\nUID:u\r\nSUMMARY:Milk\r\n" +
 		"DESCRIPTION:TEXT\r\nEND:VTODO\r\nEND:VCALENDAR\r\n"
+	l.send(base, proxiedRequest{"MKCALENDAR", "/dav/me/app/", "", nil}) // a list of values would be no calendar
 	l.checkSwap(base, "/v1/lists/app/values/k", "text/plain", "TEXT")
 	l.checkSwap(base, "/dav/me/app/u.ics", "text/calendar", vtodo)
 	l.checkSwapInGo(base)

@@ -12,6 +12,8 @@ type matchTree struct {
 	view   *server.Reading
 	list   string
 	chosen map[uint64]bool // the matches that are not spared
+
+	sparesValues bool // a tick says nothing about whether a program still needs a value
 }
 
 func newMatchTree(view *server.Reading, list string, matches []todo.Entry) *matchTree {
@@ -22,12 +24,12 @@ func newMatchTree(view *server.Reading, list string, matches []todo.Entry) *matc
 	return t
 }
 
-// spareOpenWork takes the done matches that open work needs out of t.chosen. It returns the IDs of those that stay.
+// spareOpenWork takes the done matches that open work or a program needs out of t.chosen. It returns the IDs of those that stay.
 func (t *matchTree) spareOpenWork(matches []todo.Entry) (kept []uint64) {
 	var needed []*todo.Entry
 	for i := range matches {
 		e := &matches[i]
-		if e.Done && (t.hasOpenWorkBelow(e.ID) || t.hasAncestor(e, isOpenRepeat)) {
+		if e.Done && (t.hasOpenWorkBelow(e.ID) || t.hasAncestor(e, isOpenRepeat) || t.isSparedValue(e.ID)) {
 			needed = append(needed, e)
 		}
 	}
@@ -40,6 +42,15 @@ func (t *matchTree) spareOpenWork(matches []todo.Entry) (kept []uint64) {
 		}
 	}
 	return kept
+}
+
+// isSparedValue reports whether an entry is a value that the delete must leave.
+func (t *matchTree) isSparedValue(id uint64) bool {
+	if !t.sparesValues {
+		return false
+	}
+	e, _ := t.view.Entry(t.list, id) // a match lacks the texts
+	return e.IsPlainValue() && !t.view.HasSubtasks(t.list, id)
 }
 
 // isOpenRepeat reports whether an entry will open its subtasks again when it is completed.
