@@ -226,7 +226,7 @@ func TestTrashOfAllHidesOnlyValues(t *testing.T) {
 
 	v := n.view()
 	defer v.Close()
-	for withValues, want := range map[bool]string{false: "milk", true: "k milk"} {
+	for want, withValues := range map[string]bool{"milk": false, "k milk": true} {
 		var titles []string
 		for _, trashed := range first(v.TrashOfAll("", 10, withValues)) {
 			titles = append(titles, trashed.Entry.Title)

@@ -18,7 +18,8 @@ func PlanDelete(ctx context.Context, c *api.Client, list, filter, zone string) (
 // RemarkKept names the done to-dos that a delete spares, if there are any.
 func RemarkKept(cmd *cobra.Command, list string, kept []uint64) {
 	if len(kept) > 0 {
-		terminal.PrintHint(cmd, "kept %s %s, because of open subtasks or an open repeat above; 'todo rm LIST ID' removes one anyway",
+		terminal.PrintHint(cmd,
+			"kept %s %s, because of open subtasks or an open repeat above, or as a value; 'todo rm LIST ID' removes one anyway",
 			list, FormatRanges(kept))
 	}
 }
