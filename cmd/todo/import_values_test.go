@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -112,4 +114,107 @@ func TestImportOfBadValuesChangesNothing(t *testing.T) {
 	}
 
 	h.wantOutput("import home "+fileWith(t, `{"list":"home","entries":[{"title":"Milk"}],"values":[]}`), "added 1")
+}
+
+func TestImportOfValuesKeepsTitles(t *testing.T) {
+	h := newHousehold(t, "put app db/host 10.0.0.7", "add app 'Buy milk' --uid milk --notes Oat", "add app Bread")
+	titles := h.todos()
+	saved := h.script("get app --prefix '' -o json")
+	file := fileWith(t, saved)
+
+	h.wantOutput("import app "+file, "added 0, changed 0, left 2")
+	if now := h.script("get app --prefix '' -o json"); now != saved {
+		t.Errorf("an import that left everything changed %s to %s", saved, now)
+	}
+	h.script("edit app key:milk --notes Soy")
+	h.wantOutput("import app "+file, "added 0, changed 1, left 1")
+	h.wantOutput("get app milk", "Oat")
+
+	generatedKey := regexp.MustCompile(`3-\w+@todod`).FindString(h.script("export app --format ical"))
+	file = fileWith(t, `{"values":[{"key":"milk","bytes":{"base64":"/wA="}},{"key":"`+generatedKey+`","value":"Rye"}]}`)
+	if output, code := h.try("import app " + file); code != 1 || !strings.Contains(output, "changed 1, left 0, refused 1") {
+		t.Errorf("bytes for a to-do give the exit code %d and %q, want 1 and a refusal of that key alone", code, output)
+	}
+	if got := h.todos(); !slices.Equal(got, titles) {
+		t.Errorf("the imports changed the titles %q to %q", titles, got)
+	}
+}
+
+func TestRepeatedImportOfValuesIsDoneOnce(t *testing.T) {
+	h := newHousehold(t)
+	line := "import app " + fileWith(t, `{"values":[{"key":"a","value":"1"},{"key":"b","value":"1"}]}`) +
+		" --idempotency-key the-same-for-both"
+	h.script(line, "put app a later", line)
+	h.wantValue("a", "later")
+}
+
+func TestImportDecodesValuesLikeOtherFiles(t *testing.T) {
+	h := newHousehold(t)
+	const text = `{"list":"app","values":[{"key":"size","value":"groß"}]}` + "\r\n"
+	var utf16LE string
+	for _, r := range text {
+		utf16LE += string([]byte{byte(r), 0})
+	}
+	for name, arguments := range map[string]string{
+		"bom":     fileWith(t, "\xef\xbb\xbf"+text),
+		"utf16":   fileWith(t, "\xff\xfe"+utf16LE),
+		"nobom":   fileWith(t, utf16LE) + " --encoding utf-16le",
+		"windows": fileWith(t, strings.Replace(text, "ß", "\xdf", 1)) + " --encoding windows-1252",
+	} {
+		h.script("import " + name + " " + arguments)
+		if got := h.script("get " + name + " size"); got != "groß" {
+			t.Errorf("%s: the value is %q, want groß", name, got)
+		}
+	}
+}
+
+func TestImportNamesAllBadKeys(t *testing.T) {
+	h := newHousehold(t)
+	file := fileWith(t, `{"values":[{"key":"a ","value":"1"},{"key":"good","value":"1"},{"key":"port","value":5432},`+
+		`{"key":"c","bytes":{"size":"2","base64":"/wA="}},7]}`)
+	h.want("import app "+file, nil, 2, `values[0], key "a "`, `values[2], key "port": its value must be text in quotes`,
+		`values[3], key "c": "bytes.size"`, "values[4]", "4 bad keys", "!good")
+}
+
+// etcdctl 3.4.16 and consul 1.7.3 wrote the files. Each had a lease or a lock besides these values.
+func TestImportReadsEtcdAndConsul(t *testing.T) {
+	h := newHousehold(t)
+	h.wantOutput("import app testdata/values/etcdctl-3.4.json", "added 4, changed 0, left 0, refused 0, skipped 1")
+	h.want("import app testdata/values/consul-1.7.json", nil, 0,
+		"export of Consul", "left out the flags of 1 key\n", "added 6, changed 0, left 0, refused 0, skipped 1")
+	for _, prefix := range []string{"/db/", "db/"} {
+		for key, want := range map[string]string{"host": "10.0.0.7", "empty": "", "binary": "\xff\x00", "größe": "a\r\nb\n"} {
+			h.wantValue(prefix+key, want)
+		}
+	}
+	h.wantOutput("import app "+fileWith(t, `{"header":{"revision":1}}`), "added 0")
+
+	keysOnly := fileWith(t, `{"header":{},"kvs":[{"key":"ZGIvaG9zdA==","version":1}],"count":1}`)
+	h.want("import app "+keysOnly, nil, 2, "--keys-only")
+	h.wantValue("db/host", "10.0.0.7")
+	h.script("import app " + keysOnly + " --overwrite")
+	h.wantValue("db/host", "")
+}
+
+func TestImportNamesOtherFormsOfValues(t *testing.T) {
+	h := newHousehold(t, "put app a 1", "put app b 2")
+	for text, want := range map[string]string{
+		h.script("get app --prefix '' -o csv"):    "CSV",
+		h.script("get app --prefix '' -o ndjson"): "ndjson",
+
+		`[{"key":"a","value":"MQ=="}]`:                                    "text or base64",
+		`{"values":[{"key":"a","flags":0,"value":"MQ=="}]}`:               "unchanged output of 'consul kv export'",
+		`[{"LockIndex":0,"Key":"a","Flags":0,"Value":"MQ=="}]`:            "consul kv export",
+		`[{"key":"a","flags":0,"value":"1"}]`:                             "not base64",
+		`{"header":{},"kvs":[{"key":"YQ==","value":"MQ=="}],"more":true}`: "--limit",
+		`{"header":{},"kvs":[{"key":"/w==","value":"MQ=="}]}`:             "UTF-8",
+	} {
+		if output, code := h.try("import copy " + fileWith(t, text)); code != 2 || !strings.Contains(output, want) {
+			t.Errorf("the file %s gives the exit code %d and %q, want 2 and %q", text, code, output, want)
+		}
+	}
+
+	// These are to-dos.
+	h.wantOutput("import home "+fileWith(t, `[{"key":"gh-1","value":"Milk"}]`)+" --map value=title", "added 1")
+	h.wantOutput("import home "+fileWith(t, `[{"key":"gh-2","value":"3","title":"Bread"}]`), "added 1")
 }

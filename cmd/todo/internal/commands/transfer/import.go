@@ -48,7 +48,8 @@ The same file can be imported again, for example after a failure. That replaces 
 to-dos stay deleted. A ZIP of 'todo export' also adds the attached files that are missing. With --overwrite the file wins.
 --dry-run shows what would happen.
 
-The JSON of 'todo get --prefix' is imported as keys and values. It replaces existing values, and skips those with a lifetime.
+The JSON of 'todo get --prefix', 'etcdctl get -w json' and 'consul kv export' is imported as keys and values.
+It replaces existing values, and skips those with a lifetime or a lease. A to-do that has such a key keeps its title.
 For a flat JSON object, first run: jq '{values: map_values(tostring) | to_entries}' FILE`,
 		Example: "  todo import bob Todoist.csv --dry-run\n" +
 			"  todo import bob plan.xlsx --map 'Complete by=date'\n" +
@@ -90,12 +91,12 @@ For a flat JSON object, first run: jq '{values: map_values(tostring) | to_entrie
 		if f, ok := content.(io.Closer); ok {
 			defer f.Close()
 		}
-		isListing, err := holdsValues(content)
+		form, err := formOfValues(content, f.charset)
 		if err != nil {
 			return err
 		}
-		if isListing && (f.format == "" || f.format == format.JSON) {
-			return importValues(ctx, a, c, cmd, args, content, &f)
+		if f.asksForValues(form) {
+			return importValues(ctx, a, c, cmd, args, form, content, &f)
 		}
 		if f.format == "" && len(f.Map) == 0 { // --map says that the file is a table
 			if f.format, err = f.detectFormat(cmd, content); err != nil {
@@ -105,6 +106,15 @@ For a flat JSON object, first run: jq '{values: map_values(tostring) | to_entrie
 		return importFile(ctx, a, c, cmd, args, content, &f)
 	})
 	return supplyList(a, cmd, &f.all, 1)
+}
+
+// asksForValues reports whether a file of this form is read as keys and values. form may be nil.
+// With --map or another format, the user asks for to-dos, but a listing has no columns to map.
+func (f *importFlags) asksForValues(form *valuesForm) bool {
+	if form == nil || f.format != "" && f.format != format.JSON {
+		return false
+	}
+	return form == listingForm || len(f.Map) == 0
 }
 
 // readEncoding fills f.charset from --encoding.

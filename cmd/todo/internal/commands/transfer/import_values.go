@@ -2,9 +2,7 @@ package transfer
 
 import (
 	"context"
-	"crypto/sha256"
 	"encoding/base64"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -20,21 +18,16 @@ import (
 	"todod/httpapi/format"
 )
 
-// maxBatchBody limits the JSON of one batch, in bytes. The largest value fits, and a node takes 1 MiB.
-const maxBatchBody = 900 << 10
-
-// importValues puts the values of a file that 'todo get --prefix' printed. It checks the whole file before the first put.
+// importValues puts the values of a file. It checks the whole file before the first put.
 func importValues(
-	ctx context.Context, a *app.App, c *api.Client, cmd *cobra.Command, args []string, content io.Reader, flags *importFlags,
+	ctx context.Context, a *app.App, c *api.Client, cmd *cobra.Command,
+	args []string, form *valuesForm, content io.Reader, flags *importFlags,
 ) error {
-	if flags.all || len(flags.Map) > 0 || flags.Encoding != "" {
-		return cli.UsageError("the file has keys and values: write 'todo import LIST FILE', without --all, --map and --encoding")
+	saved, err := readValues(cmd, form, content, flags)
+	if err != nil {
+		return err
 	}
 	list, file := args[0], args[1]
-	values, err := readValues(content)
-	if err != nil {
-		return cli.UsageError("%w", err)
-	}
 
 	created := false
 	if !flags.DryRun {
@@ -42,20 +35,27 @@ func importValues(
 			return err
 		}
 	}
-	report := api.ImportReport{List: list, Format: format.JSON, DryRun: flags.DryRun, Lines: []api.ImportLine{}}
-	puts, err := planPuts(ctx, c, values, &report)
+	stored, err := storedEntries(ctx, c, list, saved.values)
 	if err != nil {
 		return err
 	}
+	report := api.ImportReport{
+		List: list, Format: format.JSON, Program: form.program, DryRun: flags.DryRun,
+		Remarks: saved.remarks, Lines: []api.ImportLine{},
+	}
+	writes := planWrites(saved.values, stored, flags.Key != "", &report)
+	if flags.DryRun {
+		return printReport(a, cmd, report, false)
+	}
 
-	if !flags.DryRun {
-		err = sendPuts(ctx, c, puts, flags.Key, &report)
+	revs, err := app.SendInParts(ctx, c, writes, flags.Key)
+	if len(revs) > 0 {
+		report.Revs = revs
+		report.Rev = revs[len(revs)-1]
+		a.Record(cmd, journal.Step{List: list, Revs: revs, What: "import " + file})
 	}
-	if len(report.Revs) > 0 {
-		a.Record(cmd, journal.Step{List: list, Revs: report.Revs, What: "import " + file})
-	}
-	if err != nil && len(report.Revs) > 0 {
-		return fmt.Errorf("%w; some values were put: import the file again, or run 'todo undo'", err)
+	if err != nil && len(revs) > 0 {
+		return app.PartlyDone(err, "some values were put: import the file again, or run 'todo undo'")
 	}
 	if err != nil {
 		return err
@@ -64,101 +64,127 @@ func importValues(
 	return printReport(a, cmd, report, false)
 }
 
-// planPuts returns the puts of the values, and counts in report what they will do. It skips a key that has a lifetime in the
-// file or in the list, because a put would make a lock or a heartbeat permanent.
-func planPuts(ctx context.Context, c *api.Client, values []api.Value, report *api.ImportReport) (puts []api.Command, err error) {
-	stored, err := storedValues(ctx, c, report.List, values)
-	if err != nil {
-		return nil, err
+// readValues reads a file of values. It names all keys that cannot be put, and then fails.
+func readValues(cmd *cobra.Command, form *valuesForm, content io.Reader, flags *importFlags) (saved savedValues, err error) {
+	if form.refusal != "" {
+		return saved, cli.UsageError("%s", form.refusal)
+	}
+	if flags.all || len(flags.Map) > 0 {
+		return saved, cli.UsageError("the file has keys and values: write 'todo import LIST FILE', without --all and --map")
+	}
+	text, err := format.ReadText(content, flags.charset)
+	if err == nil {
+		saved, err = form.read(text)
 	}
 
+	switch {
+	case err != nil:
+		return saved, cli.UsageError("%w", err)
+	case len(saved.problems) > 0:
+		for _, problem := range saved.problems {
+			fmt.Fprintln(cmd.ErrOrStderr(), cli.Safe(problem))
+		}
+		return saved, cli.UsageError("nothing was imported: correct or remove %s",
+			cli.Count(len(saved.problems), "bad key", "bad keys"))
+	case saved.mayLackValues && !flags.Overwrite:
+		return saved, cli.UsageError("all values of the file are empty: " +
+			"run 'etcdctl get' without --keys-only, or give --overwrite to put empty values")
+	}
+	return saved, nil
+}
+
+// planWrites returns the commands that store the values, and counts in report what they will do. It skips a key that has
+// a lifetime in the file or in the list, because a put would make a lock or a heartbeat permanent.
+//
+// With isRepeatable, an equal value gets its command too. That changes nothing, and a repeated import then sends the same batches.
+func planWrites(values []savedValue, stored map[string]api.Entry, isRepeatable bool, report *api.ImportReport) []api.Command {
+	var writes []api.Command
 	for _, v := range values {
-		old, exists := stored[v.Key]
-		switch {
-		case v.TTL != 0 || old.TTL != 0:
+		old, exists := stored[v.key]
+		if v.expires || old.TTL != 0 {
 			report.Skipped++
 			continue
-		case !exists:
-			report.Added++
-		case old.Value == v.Value:
-			report.Left++
-		default:
-			report.Changed++
 		}
-		encoded := base64.StdEncoding.EncodeToString([]byte(v.Value))
-		puts = append(puts, api.Command{Op: "put", List: report.List, Key: v.Key, Base64: &encoded})
+
+		isToDo := exists && old.Title != v.key
+		write, canWrite := writeOf(report.List, v, isToDo)
+		isEqual := exists && holdsValue(old, v.value)
+		switch {
+		case isEqual:
+			report.Left++
+		case !canWrite:
+			report.Refused++
+			report.Remarks = append(report.Remarks, fmt.Sprintf(
+				"refused %s: the key belongs to the to-do %q, whose notes cannot hold a binary or large value", v.key, old.Title))
+		case exists:
+			report.Changed++
+		default:
+			report.Added++
+		}
+		if canWrite && (!isEqual || isRepeatable) {
+			writes = append(writes, write)
+		}
 	}
 
 	if report.Skipped > 0 {
-		report.Remarks = []string{"skipped " + cli.Count(report.Skipped, "value", "values") + " with a lifetime"}
+		report.Remarks = append(report.Remarks, "skipped "+cli.Count(report.Skipped, "value", "values")+" with a lifetime")
 	}
-	return puts, nil
+	return writes
 }
 
-// storedValues returns the values that a list has under the keys of wanted.
-func storedValues(ctx context.Context, c *api.Client, list string, wanted []api.Value) (map[string]api.Value, error) {
-	stored := map[string]api.Value{}
+// writeOf returns the command that stores a value. A put would replace the title of a to-do with its key, so a to-do only
+// gets new notes. ok is false if they cannot hold the value.
+func writeOf(list string, v savedValue, isToDo bool) (write api.Command, ok bool) {
+	if isToDo {
+		return api.Command{Op: "patch", List: list, Key: v.key, Notes: &v.value}, todo.FitsNotes(v.value)
+	}
+	encoded := base64.StdEncoding.EncodeToString([]byte(v.value))
+	return api.Command{Op: "put", List: list, Key: v.key, Base64: &encoded}, true
+}
+
+// holdsValue reports whether an entry has a value. The description of bytes has their hash.
+func holdsValue(e api.Entry, value string) bool {
+	if e.Bytes != nil {
+		return e.Notes == todo.DescribeBytes([]byte(value))
+	}
+	return e.Notes == value
+}
+
+// storedEntries returns the entries that a list has under the keys of wanted.
+func storedEntries(ctx context.Context, c *api.Client, list string, wanted []savedValue) (map[string]api.Entry, error) {
+	stored := map[string]api.Entry{}
 	if len(wanted) == 0 {
 		return stored, nil
 	}
 	isWanted := map[string]bool{}
-	prefix := []rune(wanted[0].Key) // of all keys
+	prefix := []rune(wanted[0].key) // of all keys
 	for _, v := range wanted {
-		isWanted[v.Key] = true
-		for !strings.HasPrefix(v.Key, string(prefix)) {
+		isWanted[v.key] = true
+		for !strings.HasPrefix(v.key, string(prefix)) {
 			prefix = prefix[:len(prefix)-1]
 		}
 	}
 
-	for v, err := range c.AllValues(ctx, list, string(prefix), api.ReadOptions{}) {
+	for e, err := range c.AllKeys(ctx, list, string(prefix), api.ReadOptions{}) {
 		if err != nil {
 			return nil, err
 		}
-		if isWanted[v.Key] {
-			stored[v.Key] = v
+		if isWanted[e.UID] {
+			stored[e.UID] = e
+		}
+	}
+
+	// A to-do without a key of its own is not listed, but a put would find it by its generated key.
+	for key := range isWanted {
+		if _, isListed := stored[key]; isListed || todo.IDInUID(key) == 0 {
+			continue
+		}
+		e, _, err := c.GetKey(ctx, list, key, api.ReadOptions{})
+		if err == nil {
+			stored[key] = e
+		} else if !errors.Is(err, api.CodeNotFound) {
+			return nil, err
 		}
 	}
 	return stored, nil
-}
-
-// sendPuts sends the puts in as few batches as fit, so that a watcher gets a small file as one change. It adds the revs to
-// report. idempotencyKey may be "".
-func sendPuts(ctx context.Context, c *api.Client, puts []api.Command, idempotencyKey string, report *api.ImportReport) error {
-	for count := fittingPuts(puts); len(puts) > 0; {
-		var opt api.WriteOptions
-		if idempotencyKey != "" { // each batch needs its own
-			opt.Key = fmt.Sprintf("%x-%d-%d", sha256.Sum256([]byte(idempotencyKey)), len(puts), count)
-		}
-
-		_, meta, err := c.Batch(ctx, api.Batch{Commands: puts[:count]}, opt)
-		refusal, refused := errors.AsType[*api.Error](err)
-		if refused && refusal.Reason == "too_many" && count > 1 { // the replaced values count too
-			count /= 2
-			continue
-		}
-		if err != nil {
-			return err
-		}
-
-		if meta.Rev != 0 {
-			report.Rev = meta.Rev
-			report.Revs = append(report.Revs, meta.Rev)
-		}
-		puts = puts[count:]
-		count = fittingPuts(puts)
-	}
-	return nil
-}
-
-// fittingPuts returns how many of the first puts fit into one batch.
-func fittingPuts(puts []api.Command) int {
-	size := 0
-	for i, put := range puts {
-		encoded, _ := json.Marshal(put) // it has only strings
-		size += len(encoded) + len(",")
-		if i == todo.MaxBatch || i > 0 && size > maxBatchBody {
-			return i
-		}
-	}
-	return len(puts)
 }

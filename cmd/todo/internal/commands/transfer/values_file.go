@@ -5,113 +5,133 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
-	"slices"
-	"unicode/utf8"
 
 	"todod/fsm/todo"
 	"todod/httpapi/api"
 )
 
-// valuesFile is the JSON that 'todo get --prefix' prints.
-type valuesFile struct {
-	Values []fileValue `json:"values"`
-	Next   string      `json:"next"` // set in a saved page of the API that is not the last
+// savedValues is the content of a file with keys and values.
+type savedValues struct {
+	values   []savedValue
+	problems []string // a sentence for each key that cannot be put
+	remarks  []string
+
+	mayLackValues bool // the file looks as if it was saved without the values
 }
 
-// fileValue is an api.Value that tells a missing value from an empty one.
-type fileValue struct {
-	Key   string     `json:"key"`
-	Value *string    `json:"value"`
-	TTL   uint64     `json:"ttl"`
-	Bytes *api.Bytes `json:"bytes"`
+// savedValue is a key with the exact bytes of its value.
+type savedValue struct {
+	key, value string
+	expires    bool
 }
 
-// holdsValues reports whether a file begins like a valuesFile. It rewinds the file.
-func holdsValues(file io.ReadSeeker) (bool, error) {
-	found := reachesValues(json.NewDecoder(file))
-	_, err := file.Seek(0, io.SeekStart)
-	return found, err
-}
-
-// reachesValues reports whether the input is an object with the key "values", and only keys of a listing before it.
-func reachesValues(in *json.Decoder) bool {
-	if open, _ := in.Token(); open != json.Delim('{') {
-		return false
-	}
-	for {
-		token, _ := in.Token()
-		key, _ := token.(string)
-		if key == "values" {
-			return true
+// readRows reads each row of a file as a Row, and converts it. array is the name of the rows in the file.
+// convert returns the key even if it fails.
+func readRows[Row any](array string, rows []json.RawMessage, convert func(Row) (savedValue, error)) savedValues {
+	var saved savedValues
+	seen := map[string]bool{}
+	for i, text := range rows {
+		var row Row
+		typeErr := json.Unmarshal(text, &row) // it fills the other fields
+		v, err := convert(row)
+		switch {
+		case typeErr != nil:
+			err = explainType(typeErr)
+		case err == nil && seen[v.key]:
+			err = errors.New("the key appears twice: remove one")
+		case err == nil:
+			err = v.check()
 		}
-		describesListing := slices.Contains([]string{"list", "rev", "position", "next"}, key)
-		if !describesListing || in.Decode(new(json.RawMessage)) != nil {
-			return false
+
+		seen[v.key] = true
+		if err != nil {
+			saved.problems = append(saved.problems, fmt.Sprintf("%s[%d], key %q: %v", array, i, v.key, err))
+		} else {
+			saved.values = append(saved.values, v)
 		}
 	}
+	return saved
 }
 
-// readValues returns the values of a valuesFile, with the exact bytes in Value. It fails if any of them cannot be put.
-func readValues(from io.Reader) ([]api.Value, error) {
-	text, err := io.ReadAll(from)
-	if err != nil {
-		return nil, err
+// check fails if a node would refuse the key or the value.
+func (v savedValue) check() error {
+	if len(v.value) > todo.MaxValue {
+		return errors.New("the value is larger than 512 KiB: split it, or remove the key")
 	}
-	if !utf8.Valid(text) { // the decoder would replace the bytes
-		return nil, errors.New("the file is not UTF-8: convert it, or put binary values into bytes.base64")
-	}
+	return todo.Key(v.key)
+}
 
-	var file valuesFile
-	err = json.Unmarshal(text, &file)
-	if _, mistyped := errors.AsType[*json.UnmarshalTypeError](err); mistyped {
-		return nil, errors.New(`"values" must be an array such as [{"key":"db/port","value":"5432"}], with each value in quotes`)
+// explainType rewords the error for a row of the wrong shape.
+func explainType(err error) error {
+	mistyped, ok := errors.AsType[*json.UnmarshalTypeError](err)
+	switch {
+	case !ok:
+		return err
+	case mistyped.Field == "":
+		return errors.New(`it must be an object with "key" and "value"`)
+	case mistyped.Field == "key" || mistyped.Field == "value":
+		return fmt.Errorf("its %s must be text in quotes", mistyped.Field)
 	}
-	if err != nil {
-		return nil, fmt.Errorf("the file is not valid JSON: %w", err)
+	return fmt.Errorf("%q is not as it was saved: save the values again, or remove that field", mistyped.Field)
+}
+
+// decodeFile reads the JSON of a whole file.
+func decodeFile(text []byte, file any) error {
+	err := json.Unmarshal(text, file)
+	mistyped, ok := errors.AsType[*json.UnmarshalTypeError](err)
+	switch {
+	case ok && mistyped.Field == "values":
+		return errors.New(`"values" must be an array such as [{"key":"db/port","value":"5432"}], with each value in quotes`)
+	case ok:
+		return explainType(err)
+	case err != nil:
+		return fmt.Errorf("the file is not valid JSON: %w", err)
+	}
+	return nil
+}
+
+var errNoValue = errors.New(`it has no "value": give it one, or remove the key`)
+
+// listedValue is a row of a listing. Unlike api.Value, it tells a missing value from an empty one.
+type listedValue struct {
+	Key   string          `json:"key"`
+	Value *string         `json:"value"`
+	TTL   uint64          `json:"ttl"`
+	Bytes *api.Bytes      `json:"bytes"`
+	Flags json.RawMessage `json:"flags"` // only Consul writes them
+}
+
+// readListing reads the JSON that 'todo get --prefix' prints.
+func readListing(text []byte) (savedValues, error) {
+	var file struct {
+		Values []json.RawMessage `json:"values"`
+		Next   string            `json:"next"` // set in a saved page of the API that is not the last
+	}
+	if err := decodeFile(text, &file); err != nil {
+		return savedValues{}, err
 	}
 	if file.Next != "" {
-		return nil, errors.New("the file is one page of several: save all values with 'todo get LIST --prefix TEXT -o json'")
+		return savedValues{}, errors.New("the file is one page of several: " + saveAsJSON)
 	}
-
-	var values []api.Value
-	seen := map[string]bool{}
-	for i, v := range file.Values {
-		content, err := v.content()
-		if err == nil && seen[v.Key] {
-			err = errors.New("the key appears twice: remove one")
-		}
-		if err != nil {
-			return nil, fmt.Errorf("values[%d], key %q: %w", i, v.Key, err)
-		}
-		seen[v.Key] = true
-		values = append(values, api.Value{Key: v.Key, Value: content, TTL: v.TTL})
-	}
-	return values, nil
+	return readRows("values", file.Values, listedValue.saved), nil
 }
 
-// content returns the bytes of a value. It fails if they are missing, or if a node would refuse them or the key.
-func (v *fileValue) content() (string, error) {
-	if err := todo.Key(v.Key); err != nil {
-		return "", err
-	}
-
-	var content string
+func (row listedValue) saved() (savedValue, error) {
+	v := savedValue{key: row.Key, expires: row.TTL != 0}
 	switch {
-	case v.Bytes != nil:
-		data, err := base64.StdEncoding.DecodeString(v.Bytes.Base64)
-		if err != nil || len(data) == 0 || v.Bytes.Size != 0 && v.Bytes.Size != len(data) {
-			return "", errors.New("bytes.base64 is missing or damaged: save the values again")
+	case row.Bytes != nil:
+		data, err := base64.StdEncoding.DecodeString(row.Bytes.Base64)
+		hasOtherSize := row.Bytes.Size != 0 && row.Bytes.Size != len(data)
+		if err != nil || len(data) == 0 || hasOtherSize {
+			return v, errors.New("bytes.base64 is missing or damaged: save the values again")
 		}
-		content = string(data)
-	case v.Value == nil:
-		return "", errors.New(`it has no "value": give it one, or remove the key`)
+		v.value = string(data)
+	case row.Value == nil:
+		return v, errNoValue
+	case row.Flags != nil:
+		return v, errors.New("it is from Consul, so its value is base64: import the unchanged output of 'consul kv export'")
 	default:
-		content = *v.Value
+		v.value = *row.Value
 	}
-
-	if len(content) > todo.MaxValue {
-		return "", errors.New("the value is larger than 512 KiB: split it, or remove the key")
-	}
-	return content, nil
+	return v, nil
 }
