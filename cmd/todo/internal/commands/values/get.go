@@ -26,9 +26,9 @@ func GetCommand(a *app.App) *cobra.Command {
 It writes no binary value to a terminal: redirect that to a file.
 With -o json it also prints the etag, for 'todo put --if-match'. A value that is not UTF-8 is in bytes.base64 there.
 
---prefix prints a line for each key, with a tab before the value. That line escapes line breaks, and only describes
-a binary or large value. -o json and -o ndjson have the exact values. 'todo import' reads the output of -o json,
-and 'todo watch --since' goes on from its position.`,
+--prefix prints the keys as they were at one moment. Each has a line, with a tab before the value. That line escapes
+line breaks, and only describes a binary or large value. -o json and -o ndjson have the exact values.
+'todo import' reads the output of -o json, and 'todo watch --since' goes on from its position.`,
 		Example: `  todo get app db/host
   todo get app hosts > hosts
   todo get app --prefix db/

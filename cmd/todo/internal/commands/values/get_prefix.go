@@ -20,7 +20,7 @@ import (
 // listing is the JSON of 'todo get --prefix'.
 type listing struct {
 	List     string      `json:"list"`
-	Rev      uint64      `json:"rev"`      // of the list's last change
+	Rev      uint64      `json:"rev"`      // of the list, shortly before the values were read
 	Position string      `json:"position"` // of the values, from which a watch goes on
 	Values   []api.Value `json:"values"`
 }
@@ -34,8 +34,11 @@ func getPrefix(
 		return withSharedListAdvice(ctx, a, c, list, err)
 	}
 	all, err := c.LoadValues(ctx, list, api.WatchedValues{Prefix: prefix, Consistency: opt.Consistency})
+	if err == nil && len(all.Put) == 0 { // the list may have been deleted in between
+		_, _, err = c.List(ctx, list, opt)
+	}
 	if err != nil {
-		return err
+		return explainStream(ctx, a, c, list, err)
 	}
 
 	out := listing{List: info.Name, Rev: info.Rev, Position: all.ID, Values: []api.Value{}}
