@@ -82,6 +82,12 @@ func (v *View) PersonNamed(name string) (Person, bool) {
 	return v.rows.person(v.rows.personNamed(name))
 }
 
+// HasPerson reports whether a person has exactly this name.
+func (v *View) HasPerson(name string) bool {
+	_, exists := v.PersonNamed(name)
+	return exists
+}
+
 // Linked returns the person whose unexpired one-time link has the given hash.
 func (v *View) Linked(hash string) (Person, bool) {
 	defer v.guard(debug.SetPanicOnFault(true))

@@ -54,3 +54,9 @@ func (v *View) HadList(name string) bool {
 	l := v.list(name)
 	return l.Num != noList || l.LastID != 0 || v.rows.trashedList(v.Stored(name)).Num != noList
 }
+
+// HasList reports whether a list, or one in the trash, has a name.
+func (v *View) HasList(name string) bool {
+	defer v.guard(debug.SetPanicOnFault(true))
+	return v.list(name).Num != noList || v.rows.trashedList(v.Stored(name)).Num != noList
+}

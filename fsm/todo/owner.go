@@ -30,17 +30,25 @@ func PersonName(name string) (string, error) {
 		return "", invalid("person", "must be valid UTF-8")
 	}
 	name = NFC(strings.ToLower(NFC(strings.TrimSpace(name))))
-	switch {
-	case name == "":
-		return "", invalid("person", "must not be empty")
-	case len(name) > MaxPersonName:
-		return "", invalid("person", "must be at most %d bytes long", MaxPersonName)
-	case name == "." || name == ".." || name == "root":
-		return "", invalid("person", "must not be ., .. or root")
-	case strings.ContainsFunc(name, func(r rune) bool { return r == '/' || r == ':' || unicode.IsControl(r) || unicode.IsSpace(r) }):
-		return "", invalid("person", "must be one word without / and :")
+	if err := checkPersonName(name); err != nil {
+		return "", err
 	}
 	return name, nil
+}
+
+// checkPersonName checks a name without normalising it.
+func checkPersonName(name string) error {
+	switch {
+	case name == "":
+		return invalid("person", "must not be empty")
+	case len(name) > MaxPersonName:
+		return invalid("person", "must be at most %d bytes long", MaxPersonName)
+	case name == "." || name == ".." || name == "root":
+		return invalid("person", "must not be ., .. or root")
+	case strings.ContainsFunc(name, func(r rune) bool { return r == '/' || r == ':' || unicode.IsControl(r) || unicode.IsSpace(r) }):
+		return invalid("person", "must be one word without / and :")
+	}
+	return nil
 }
 
 // WithOwner returns the qualified list name OWNER/NAME, or just NAME if owner is "".
@@ -73,13 +81,13 @@ func (c *Command) NamesOwner() bool {
 func (c *Command) listName(list string) (string, error) {
 	owner, name, others := strings.Cut(list, "/")
 	if !others || !c.Accounts {
-		return ListName(list)
+		return FindListName("", list, c.Names)
 	}
-	owner, err := PersonName(owner)
-	if err == nil {
-		name, err = ListName(name)
+	owner, err := FindPersonName(owner, c.Names)
+	if err != nil {
+		return "", err
 	}
-	return WithOwner(owner, name), err
+	return FindListName(owner, name, c.Names)
 }
 
 // Needs returns the rights that the operation requires for List and, if it names another list, for To.
