@@ -31,6 +31,14 @@ func (req *Request) Reserve(size int) error {
 	return req.reserve(budget.Large)
 }
 
+// ReserveAtMost is Reserve for a request that knows beforehand that it needs no more than size bytes.
+func (req *Request) ReserveAtMost(size int) error {
+	if size <= budget.Small {
+		return nil
+	}
+	return req.reserve(int64(size))
+}
+
 // reserve waits for size bytes within the time limit of the request, unless the request has a reservation.
 func (req *Request) reserve(size int64) error {
 	if req.memoryErr != nil || req.share.HasReservation() {
