@@ -30,6 +30,17 @@ func AppendChange(b []byte, epoch uint64, c *fsm.Change, items []todo.Item) []by
 	return append(b, "]}\n\n"...) // JSON has no line ends, so the data is one line
 }
 
+// ShowsEntry reports whether the API form of an item has the field entry.
+func ShowsEntry(item *todo.Item) bool {
+	switch item.Kind {
+	case todo.Delete, todo.Purge:
+		return false
+	case todo.Undo: // an entry that the undo skipped has no rev if it was moved or purged
+		return item.Entry.ID != 0 && item.Entry.Rev != 0
+	}
+	return item.Entry.ID != 0
+}
+
 // appendItem appends the JSON of an api.BatchChange, such as {"op":"delete","list":"work","id":7}.
 func appendItem(b []byte, epoch uint64, item *todo.Item) []byte {
 	b = append(append(b, `{"op":"`...), OpName(item.Kind)...)
@@ -39,7 +50,7 @@ func appendItem(b []byte, epoch uint64, item *todo.Item) []byte {
 	if item.Entry.ID != 0 { // otherwise the item is about a whole list
 		b = append(b, `,"id":`...)
 		b = strconv.AppendUint(b, item.Entry.ID, 10)
-		if item.Kind != todo.Delete && item.Kind != todo.Purge {
+		if ShowsEntry(item) {
 			b = append(b, `,"entry":`...)
 			b = AppendEntry(b, epoch, item.List, &item.Entry)
 		}
