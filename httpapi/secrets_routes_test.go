@@ -25,7 +25,6 @@ var readsOfToDos = map[string][]string{
 	"listKeys":    {"/v1/lists/{list}/keys"},
 	"getKey":      {"/v1/lists/{list}/keys/{key}"},
 	"listValues":  {"/v1/lists/{list}/values"},
-	"watchValues": {"/v1/lists/{list}/watch"},
 	"getValue":    {"/v1/lists/{list}/values/{key}", "/v1/lists/{list}/values/{key}?rev={rev}"},
 
 	"listTrash":     {"/v1/lists/{list}/trash"},
@@ -36,9 +35,10 @@ var readsOfToDos = map[string][]string{
 	"getAttachment": {"/v1/lists/{list}/entries/{id}/attachments/1"},
 	"getNews":       {"/v1/news"},
 
-	"followAll":  {"/v1/events?since=0"},
-	"followList": {"/v1/lists/{list}/events?since=0", "/v1/lists/{list}/events?since=0&key={key}"},
-	"syncList":   {"/v1/lists/{list}/sync"},
+	"followAll":   {"/v1/events?since=0"},
+	"followList":  {"/v1/lists/{list}/events?since=0", "/v1/lists/{list}/events?since=0&key={key}"},
+	"watchValues": {"/v1/lists/{list}/watch", "/v1/lists/{list}/watch?since=7.{rev}", "/v1/lists/{list}/watch?since=7.{rev}&key={key}"},
+	"syncList":    {"/v1/lists/{list}/sync"},
 
 	"exportList":    {"/v1/lists/{list}/export?format={format}"},
 	"exportAll":     {"/v1/export", "/v1/export?format=zip"},

@@ -132,7 +132,7 @@ func FuzzReadFrames(f *testing.F) {
 	f.Add("id: 1\ndata: x\n\n: c\n\ndata\ndata: y\n\n")
 	f.Fuzz(func(t *testing.T, text string) {
 		n := 0
-		readFrames(bufio.NewReader(strings.NewReader(text)), func() {}, func(frame) bool { n++; return true })
+		readFrames(bufio.NewReader(strings.NewReader(text)), func(frame) bool { n++; return true })
 		if n > len(text) {
 			t.Errorf("%d events of %d bytes", n, len(text))
 		}

@@ -2,75 +2,62 @@ package api
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"io"
 	"iter"
+	"net/http"
 	"net/url"
+	"strings"
 )
 
-// ValueEvent is an event of /watch as it is sent: one atomic change of keys, or a part of a load.
-type ValueEvent struct {
-	Reset   bool     `json:"reset,omitzero"`
-	Put     []Pair   `json:"put,omitempty"`
-	Deleted []string `json:"deleted,omitempty"`
-	More    bool     `json:"more,omitzero"`
-}
-
-// Pair is a key with its value, which is in either Value or Base64.
-type Pair struct {
-	Key    string  `json:"key"`
-	Value  *string `json:"value,omitzero"`
-	Base64 []byte  `json:"base64,omitempty"`
-	ETag   string  `json:"etag"`
-	TTL    uint64  `json:"ttl,omitzero"`
-}
-
-// ValueChange is one atomic change of keys or, with Reset, all keys as they were at one moment.
+// ValueChange is one atomic change of keys or, with Reset, all selected keys as they were at one moment.
 type ValueChange struct {
-	ID      string
-	Reset   bool
-	Put     map[string]Value
+	// ID names the state after the change. As WatchedValues.Since, it continues from there at any node.
+	ID string
+	// Reset says that Put replaces all earlier keys. Deleted is then empty.
+	Reset bool
+	// Put has the new values by key, and is never nil. Each Value holds all its bytes, so its field Bytes is nil.
+	Put map[string]Value
+	// Deleted has the keys that no longer exist, sorted. It may name a key that the same change had created.
 	Deleted []string
 }
 
-// WatchedValues selects what WatchValues follows.
+// WatchedValues selects the keys of WatchValues and LoadValues. The zero value selects all keys of the list.
 type WatchedValues struct {
-	Prefix, Key string // at most one of them
-	Since       string // the ID of a change, to get only later ones
-	Consistency string // as in ReadOptions, for the start
+	// Prefix selects the keys that begin with it.
+	Prefix string
+	// Key selects one key, which need not exist yet. It cannot be combined with Prefix.
+	Key string
+	// Since is the ID of a change, to get only later ones. LoadValues ignores it.
+	Since string
+	// Consistency is that of the first read at each node, as in ReadOptions. By default it needs a leader.
+	Consistency string
 }
 
-// WatchValues yields all selected keys with their values, and then each change of them. Renewals are left out.
-// A later change has Reset if it cannot be told otherwise. WatchValues fails over and ends like Watch, but never with CodeGone.
+// WatchValues yields the selected keys of a list with their values, and then each change of them. A missing list is empty.
+// The caller owns what is yielded. A later change has Reset if the cluster cannot tell it otherwise, as after a restore, a rename
+// of the list or a long absence. A put that changes neither the value nor its TTL is left out, so an ETag can get outdated.
+//
+// If a node fails or is silent for five seconds, WatchValues continues at the next one. It ends with ctx or with an error.
+// CodeNotFound means that the caller may not read the list, and CodeVersion that all nodes are older than release 0.14.0.
+// CodeUnreachable and similar codes mean that no node answered within the client's patience.
 func (c *Client) WatchValues(ctx context.Context, list string, which WatchedValues) iter.Seq2[ValueChange, error] {
-	sub := subscription{path: listPath(list) + "/watch", query: url.Values{}, since: which.Since, clusterWideIDs: true}
-	setNonEmpty(sub.query, "prefix", which.Prefix)
-	setNonEmpty(sub.query, "key", which.Key)
-	setNonEmpty(sub.query, "consistency", which.Consistency)
-
 	return func(yield func(ValueChange, error) bool) {
-		var parts []ValueEvent // of the next change
-		err := checkPath(sub.path)
-		var decodeErr error
-		if err == nil {
-			err = c.follow(ctx, sub, func(f frame) bool {
-				var event ValueEvent
-				if decodeErr = unmarshal(f.data, &event); decodeErr != nil {
-					return false
-				}
-				if event.Reset {
-					parts = nil
-				}
-				parts = append(parts, event)
-				if event.More {
-					return true
-				}
-				change := merge(f.id, parts)
-				parts = nil
-				return yield(change, nil)
-			})
+		sub := c.valueSubscription(list, which)
+		sub.since = which.Since
+		if err := checkPath(sub.path); err != nil {
+			yield(ValueChange{}, err)
+			return
 		}
-		if decodeErr != nil {
-			err = fmt.Errorf("reading an event of %s: %w", list, decodeErr)
+
+		var reader valueReader
+		err := c.follow(ctx, sub, func(f frame) bool {
+			change, isComplete := reader.read(f)
+			return reader.err == nil && (!isComplete || yield(change, nil))
+		})
+		if reader.err != nil {
+			err = fmt.Errorf("the node %w", reader.err)
 		}
 		if err != nil {
 			yield(ValueChange{}, err)
@@ -78,36 +65,73 @@ func (c *Client) WatchValues(ctx context.Context, list string, which WatchedValu
 	}
 }
 
-// merge returns the change that some events make together. Its map never grows, because that would cost more than decoding.
-func merge(id string, parts []ValueEvent) ValueChange {
-	count := 0
-	for _, part := range parts {
-		count += len(part.Put)
-	}
-	c := ValueChange{ID: id, Reset: parts[0].Reset, Put: make(map[string]Value, count)}
-	for _, part := range parts {
-		for _, p := range part.Put {
-			value := Value{Key: p.Key, Value: string(p.Base64), ETag: p.ETag, TTL: p.TTL}
-			if p.Value != nil {
-				value.Value = *p.Value
-			}
-			c.Put[p.Key] = value
-		}
-		for _, key := range part.Deleted {
-			delete(c.Put, key)
-		}
-		if !c.Reset {
-			c.Deleted = part.Deleted
-		}
-	}
-	return c
+// LoadValues returns the selected keys of a list with their values, as they were at one moment. The result has Reset.
+// It fails as WatchValues does, and with an error if ctx ends. The client's patience does not end a load that makes progress.
+func (c *Client) LoadValues(ctx context.Context, list string, which WatchedValues) (ValueChange, error) {
+	sub := c.valueSubscription(list, which)
+	sub.query.Set("follow", "false")
+	sub.ends = true
+
+	var all ValueChange
+	patient, cancel := c.withPatience(ctx)
+	defer cancel()
+	_, err := c.tryNodes(patient, call{method: http.MethodGet, path: sub.path, idempotent: true}, func(node string) (Meta, *Error) {
+		var err *Error
+		all, err = c.loadAt(ctx, node, sub)
+		return Meta{Addr: node}, err
+	})
+	return all, err
 }
 
-// LoadValues returns the selected keys with their values, as they were at one moment.
-func (c *Client) LoadValues(ctx context.Context, list string, which WatchedValues) (ValueChange, error) {
-	which.Since = ""
-	for all, err := range c.WatchValues(ctx, list, which) {
-		return all, err
+// loadAt reads a load from one node, up to its end. So the connection can be used again.
+func (c *Client) loadAt(ctx context.Context, node string, sub subscription) (ValueChange, *Error) {
+	var all ValueChange
+	var reader valueReader
+	err := c.stream(ctx, node, sub, "", func(f frame) bool {
+		if change, isComplete := reader.read(f); isComplete {
+			all = change
+		} else if f.id != "" && len(f.data) == 0 {
+			all.ID = f.id
+		}
+		return reader.err == nil
+	})
+	switch {
+	case reader.err != nil:
+		return ValueChange{}, foreignResponse(node, reader.err)
+	case err != nil:
+		return ValueChange{}, AsError(err)
+	case !all.Reset: // a proxy may end an answer early
+		return ValueChange{}, transportError(node, io.ErrUnexpectedEOF)
 	}
-	return ValueChange{}, context.Cause(ctx)
+	return all, nil
+}
+
+// valueSubscription returns the stream of the selected values. It serves one call.
+func (c *Client) valueSubscription(list string, which WatchedValues) subscription {
+	query := url.Values{}
+	setNonEmpty(query, "prefix", which.Prefix)
+	setNonEmpty(query, "key", which.Key)
+	setNonEmpty(query, "consistency", which.Consistency)
+	return subscription{path: listPath(list) + "/watch", query: query, clusterWideIDs: true, explain: c.explainOldNodes()}
+}
+
+// explainOldNodes returns a function that turns the 404 of a node without the route into CodeVersion. During an upgrade another
+// node may have the route, so the error is final only when all nodes have given it.
+func (c *Client) explainOldNodes() func(*Error) *Error {
+	isOld := map[string]bool{}
+	return func(refusal *Error) *Error {
+		isOld[refusal.Addr] = errors.Is(refusal, CodeNotFound) && strings.HasPrefix(refusal.Detail, "there is nothing under this path")
+		if !isOld[refusal.Addr] {
+			return refusal
+		}
+
+		status := Statuses[CodeVersion]
+		for _, node := range c.nodes {
+			if !isOld[node] {
+				status = http.StatusServiceUnavailable
+			}
+		}
+		return &Error{Addr: refusal.Addr, Status: status, Code: string(CodeVersion), Outcome: NotApplied,
+			Detail: "the node at " + refusal.Addr + " is too old to load or watch values: upgrade the nodes to 0.14.0 or later first"}
+	}
 }

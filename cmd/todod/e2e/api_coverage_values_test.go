@@ -29,6 +29,7 @@ func (d *day) values() {
 	d.read(path, "prefix", "db/", "cursor", first.Next)
 
 	d.binaryValues(path)
+	d.watchedValues()
 	d.sendOK("DELETE", path+"?prefix=db/", "")
 	d.sendOK("DELETE", path+"?prefix=none/&purge=true", "")
 	d.send(204, "DELETE", path+"/other?purge=true", "")
@@ -48,4 +49,25 @@ func (d *day) binaryValues(path string) {
 		d.t.Errorf("db/gz had the value %q, want %q", got, gzipHead)
 	}
 	d.read(path, "prefix", "db/gz")
+}
+
+// watchedValues loads the keys that binaryValues has left, and follows one of them from that load.
+func (d *day) watchedValues() {
+	ctx, list := d.t.Context(), d.list("values")
+	d.read(d.path("values", "/watch"), "key", "db/b", "follow", "false")
+	all, err := d.c.LoadValues(ctx, list, api.WatchedValues{Prefix: "db/"})
+	d.ok(err)
+	if len(all.Put) != 3 || all.Put["db/gz"].Value != "\x00\xff" || all.Put["db/b"].TTL != 3600 {
+		d.t.Errorf("the load of db/ gave %+v, want db/a, db/b with its ttl, and the bytes of db/gz", all)
+	}
+
+	d.send(204, "PUT", d.path("values", "/values/db/b"), "new", "Content-Type", "text/plain")
+	d.sendOK("GET", d.path("values", "/watch?follow=false&since=", all.ID), "")
+	for change, err := range d.c.WatchValues(ctx, list, api.WatchedValues{Key: "db/b", Since: all.ID}) {
+		d.ok(err)
+		if change.Reset || change.Put["db/b"].Value != "new" {
+			d.t.Errorf("the watch of db/b gave %+v, want its new value", change)
+		}
+		break
+	}
 }

@@ -86,6 +86,9 @@ func (s *Schemas) Of(t reflect.Type) *Schema {
 	case reflect.Float32, reflect.Float64:
 		return &Schema{Type: Types{"number"}}
 	case reflect.Slice, reflect.Array:
+		if t == reflect.TypeFor[[]byte]() { // JSON has it in base64
+			return &Schema{Type: Types{"string"}}
+		}
 		return &Schema{Type: Types{"array"}, Items: s.Of(t.Elem())}
 	case reflect.Map:
 		return &Schema{Type: Types{"object"}, Additional: s.Of(t.Elem())}

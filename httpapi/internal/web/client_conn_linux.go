@@ -12,19 +12,30 @@ import (
 // It is unknown if nothing waits in the socket. Then flow control of HTTP/2 holds the answer back, and the data that was
 // sent belongs to other requests.
 func lastSent(conn net.Conn) (ago time.Duration, known bool) {
-	socket, ok := conn.(syscall.Conn)
-	if !ok {
-		return 0, false
-	}
-	raw, err := socket.SyscallConn()
-	if err != nil {
-		return 0, false
-	}
-	_ = raw.Control(func(fd uintptr) { // an error means that it is closed
-		if info, err := unix.GetsockoptTCPInfo(int(fd), unix.IPPROTO_TCP, unix.TCP_INFO); err == nil {
+	withSocket(conn, func(fd int) {
+		if info, err := unix.GetsockoptTCPInfo(fd, unix.IPPROTO_TCP, unix.TCP_INFO); err == nil {
 			ago = time.Duration(info.Last_data_sent) * time.Millisecond
 			known = info.Notsent_bytes > 0
 		}
 	})
 	return ago, known
+}
+
+// limitUnsent makes writes to a TCP connection wait while size bytes are unsent. The kernel may exceed that by one segment.
+// Unlike a small send buffer, it does not limit the data in flight, so a distant client loses no speed.
+func limitUnsent(conn net.Conn, size int) {
+	withSocket(conn, func(fd int) {
+		_ = unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_NOTSENT_LOWAT, size) // it fails for the admin socket
+	})
+}
+
+// withSocket calls use with the descriptor of a connection, unless it has none or is closed.
+func withSocket(conn net.Conn, use func(fd int)) {
+	socket, ok := conn.(syscall.Conn)
+	if !ok {
+		return
+	}
+	if raw, err := socket.SyscallConn(); err == nil {
+		_ = raw.Control(func(fd uintptr) { use(int(fd)) })
+	}
 }

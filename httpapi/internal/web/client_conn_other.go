@@ -9,3 +9,6 @@ import (
 
 // lastSent is known only on Linux.
 func lastSent(net.Conn) (ago time.Duration, known bool) { return 0, false }
+
+// limitUnsent is only for Linux, where socket buffers count towards a container's memory.
+func limitUnsent(net.Conn, int) {}

@@ -1,36 +1,48 @@
 package changes
 
 import (
-	"maps"
-	"math"
 	"net/http"
-	"slices"
-	"strings"
 
 	"todod/fsm"
 	"todod/fsm/todo"
 	"todod/httpapi/api"
 	"todod/httpapi/internal/openapi"
-	"todod/httpapi/internal/problem"
 	"todod/httpapi/internal/web"
-	"todod/httpapi/internal/wire"
 	"todod/server"
 )
 
+const watchDoc = "For each event, empty your copy if `reset` is set, store `put`, and remove `deleted`. " +
+	"Unless `more` is set, the copy then equals the list at the event's id. " +
+	"The stream begins with a load of all keys. After that, each event is one atomic change.\n\n" +
+	"After a lost connection, continue with the last id at any node. The parts of an unfinished load have the id 0. " +
+	"Whatever events cannot tell exactly comes as a new load: " +
+	"an old id, a restore, a list that was deleted or renamed, or a change of more than 4 MiB.\n\n" +
+	"The stream follows the name of the list, and a missing list is empty. It ends when you lose the right to read the list.\n\n" +
+	"A put that changes neither the value nor its `ttl` sends nothing, so an `etag` in your copy can be outdated. " +
+	"A quiet stream sends a comment every 10 s, or as `Prefer: heartbeat=N` asks."
+
 var ValueRoutes = []web.Route{{
 	Method: http.MethodGet, Path: "/v1/lists/{list}/watch",
-	Serve: watchValues, Params: []string{"since", "prefix", "key", "consistency"},
+	Serve: watchValues, Params: []string{"since", "prefix", "key", "follow", "consistency"},
 	About: web.About{
-		ID: "watchValues", Who: web.Person, Does: "Load keys with their values, and follow them",
-		More: "For each event, empty your copy if `reset` is set, store `put`, and remove `deleted`. " +
-			"Unless `more` is set, the copy then equals the list at the event's id.\n\n" +
-			"Continue with that id at any node. If the changes since then cannot be told, you get a `reset`.",
+		ID:    "watchValues",
+		Who:   web.Person,
+		Does:  "Load keys with their values, and follow them",
+		More:  watchDoc,
 		How:   web.Reads | web.StreamsChanges,
 		Gives: web.Stream{Of: api.ValueEvent{Put: []api.Pair{{Key: "db/host", Value: new("10.0.0.7"), ETag: "7.42"}}}},
+		Fails: []api.Code{api.CodeNotFound},
 		Words: openapi.Words{
 			"prefix": {Description: "Only the keys that begin with this.", MaxLength: todo.MaxUID},
-			"key":    {Description: "Only this key, which need not exist yet.", MinLength: 1, MaxLength: todo.MaxUID},
-			"?since": {Description: "The id of an event, to get only later changes. Last-Event-ID takes precedence."},
+			"key": {
+				Description: "Only this key, which need not exist yet. It cannot be combined with prefix.",
+				MinLength:   1, MaxLength: todo.MaxUID,
+			},
+			"since": {Description: "The id of an event, to get only later changes. Last-Event-ID takes precedence."},
+			"follow": {
+				Type:        web.Truth,
+				Description: "With false, the answer ends when your copy is up to date, and may be compressed. Default: true.",
+			},
 		},
 	},
 }}
@@ -47,232 +59,89 @@ var ValueWords = openapi.Words{
 	"Pair.base64":        {Description: "Any other value, in base64."},
 }
 
-// noPosition is the id of an unfinished load. It replaces the client's last id, which no longer describes its copy.
-const noPosition = "id: 0"
-
-// valueStream is the state of a stream of values. During a load, the client has the keys up to lastKey as of sentRev.
-// Each part comes from a new view. It brings those keys up to that view, and then adds the next page.
-type valueStream struct {
-	needsReset bool
-	loading    bool
-	lastKey    string
-}
-
-func (v *valueStream) isLoading() bool { return v != nil && (v.needsReset || v.loading) }
-
 // watchValues streams the keys of a list with their values, and then their changes.
 func watchValues(req *web.Request) error {
+	follows := req.Query.OneOf("follow", "must be true or false", "true", "false") != "false"
 	keys, err := parseWatchedKeys(&req.Query)
 	if err != nil {
 		return err
 	}
-	var epoch, rev uint64
-	if text, given := lastEvent(req); given {
-		if epoch, rev, err = parseSince("since", text); err != nil {
-			return err
-		}
-	}
-
-	view, err := req.Read(server.Linearizable) // all later views are at least as new
+	epoch, rev, _, err := parseLastEvent(req)
 	if err != nil {
 		return err
 	}
-	window := view.Window()
-	_, namesKnown := view.Follow(req.List, rev)
+	if err := req.Server.Node.CheckYielding(); err != nil && follows { // no change will come
+		return err
+	}
+
+	view, err := firstValueView(req, epoch, rev)
+	if err != nil {
+		return err
+	}
+	stream := newValueFollower(req, view.View, keys, epoch, rev)
+	newestRev := view.Rev()
 	view.Close()
 
-	values := &valueStream{needsReset: epoch != window.Epoch || !window.Has(rev) || !namesKnown}
-	if values.needsReset {
-		rev = window.Rev
+	leave, err := req.EnterStream()
+	if err != nil {
+		return err
 	}
-	return serve(&follower{req: req, list: req.List, keys: keys, values: values, epoch: window.Epoch, sentRev: rev}, window)
-}
-
-// readValues encodes the next events of a stream of values into f.unsent, and advances f.readRev.
-// An error ends the stream, and the client's next request gets a reset or the refusal.
-func (f *follower) readValues(view *fsm.View) error {
-	if view.Epoch() != f.epoch || view.May(f.list) == todo.NoRight {
-		return problem.NoList(view, f.list)
-	}
-
-	v := f.values
-	part, ok := f.changedValues(view)
-	if !ok {
-		part = valueEvent{reset: true}
-		*v = valueStream{loading: true}
-		f.readRev = view.Rev()
-		f.changes, _ = view.Follow(f.list, f.readRev)
-	}
-	if !v.loading {
+	defer leave()
+	if follows {
+		stream.serve(stream.follow)
 		return nil
 	}
-
-	if f.readRev == view.Rev() {
-		view.LimitPages(f.req.HTTP.Context(), sendChunk)
-		v.loading = view.PageOfKeys(f.list, f.keys.prefix, v.lastKey, math.MaxInt, func(e *todo.Entry) {
-			v.lastKey = e.More.UID
-			if f.keys.has(v.lastKey) {
-				part.add(view, e) // an entry holds its bytes
-			}
-		})
-		v.lastKey = strings.Clone(v.lastKey)   // it must outlive the view
-		v.loading = v.loading && !f.keys.exact // such a key is the first with its prefix
-	}
-	part.more = v.loading
-	f.appendValues(f.readRev, part)
+	stream.gzip = req.BeginGzipStream()
+	stream.serve(func() { req.Abort = !stream.sendUpTo(newestRev) })
 	return nil
 }
 
-// changedValues encodes an event for each change after f.sentRev. During a load it returns their net effect instead.
-// ok is false if events cannot describe the changes, so that the client must load again.
-func (f *follower) changedValues(view *fsm.View) (part valueEvent, ok bool) {
-	if f.values.needsReset || f.changes.Renamed(f.sentRev) { // the stream follows the name, and not the list
-		return part, false
+// firstValueView opens the view at which a stream of values begins. All later views are at least as new. If a stale view may be
+// older than the client's id, a leader must confirm it, because the client's copy must not go back in time.
+func firstValueView(req *web.Request, epoch, rev uint64) (*server.Reading, error) {
+	view, err := req.Read(server.Linearizable)
+	if err != nil || view.Level != server.Stale || epoch == 0 {
+		return view, err
 	}
-	changes, readRev, ok := f.changes.Changes(view, f.sentRev, catchUpChanges, catchUpRead)
-	if !ok || f.changes.HidPurged() {
-		return part, false
+	if epoch == view.Epoch() && rev <= view.Rev() {
+		return view, nil
 	}
-
-	list := view.DisplayName(view.Stored(f.list))
-	net := netEffect{entries: map[string]*todo.Entry{}}
-	for _, change := range changes {
-		for i := range change.Items {
-			item := &change.Items[i]
-			if replacesList(item, view.Me()) {
-				return part, false
-			}
-			if f.wantsValue(item) {
-				net.add(item, list)
-			}
-		}
-		if net.size > maxValueEvent {
-			return part, false
-		}
-		if !f.values.loading && len(net.entries) > 0 {
-			event, kept := net.take(view)
-			if !kept {
-				return part, false
-			}
-			f.appendValues(change.Rev, event)
-		}
-		if len(f.unsent) >= sendChunk || net.size >= maxValueEvent/2 { // the rest follows in the next read
-			readRev = change.Rev
-			break
-		}
-	}
-	f.readRev = readRev
-	return net.take(view)
+	view.Close()
+	req.W.Header().Del("Todod-Last-Contact")
+	return req.ReadWithOptions(server.ReadOptions{Level: server.Linearizable})
 }
 
-// replacesList reports whether an item may have changed all keys that the reader sees.
-func replacesList(item *todo.Item, reader string) bool {
-	switch item.Kind {
-	case todo.DeleteList, todo.UntrashList, todo.PurgeList:
-		return true
-	case todo.PatchList:
-		return item.Left().List != "" // a rename
-	case todo.Share:
-		return item.Origin.List == reader
+// newValueFollower returns a stream that continues after the id epoch.rev if it can, and else begins with a load.
+func newValueFollower(req *web.Request, view *fsm.View, keys watchedKeys, epoch, rev uint64) *follower {
+	f := newFollower(req, req.List, keys, view.Epoch(), rev)
+	knowsNames := f.prepare(view)
+	owner, _ := todo.CutOwner(req.List)
+	isSameList := knowsNames && !f.changes.Renamed(rev) && (owner == "" || !view.RenamedSince(rev))
+	continues := epoch == view.Epoch() && view.Window().Has(rev) && isSameList
+
+	f.values = &valueStream{storedList: view.Stored(req.List), needsReset: !continues}
+	if !continues {
+		f.sentRev, f.readRev = view.Rev(), view.Rev()
 	}
-	return item.Pair == todo.PairLostKey // the change does not name that key
+	return f
 }
 
-// wantsValue reports whether an item changes a watched key that the client has, or should have.
-func (f *follower) wantsValue(item *todo.Item) bool {
-	key := item.Entry.More.Get().UID
-	switch {
-	case key == "", !f.keys.has(key), item.Kind == todo.Purge, item.Kind == todo.Ring:
+// sendUpTo sends events until the client's copy is complete and at least as new as a rev, and ends the stream.
+// It reports whether it got that far.
+func (f *follower) sendUpTo(rev uint64) bool {
+	for f.values.isLoading() || f.sentRev < rev {
+		if !f.catchUp(catchUpChanges) {
+			return false
+		}
+	}
+	if f.req.Server.Node.CheckYielding() != nil {
+		f.disownIfOldCopy()
+	} else if !f.sendID("") {
 		return false
-	case f.values.loading: // a load has exact ETags, so it includes renewals
-		return key <= f.values.lastKey
 	}
-	return item.Pair != todo.PairKept
-}
 
-// valueEvent is an api.ValueEvent whose pairs are encoded.
-type valueEvent struct {
-	reset, more bool
-	put         []byte // the field with its open array; nil if it is empty
-	deleted     []string
-}
-
-// add puts the key and the value of an entry. It returns false if the bytes are no longer kept.
-func (event *valueEvent) add(view *fsm.View, e *todo.Entry) (kept bool) {
-	if event.put == nil {
-		event.put = []byte(`,"put":[`)
+	if f.gzip != nil {
+		_, _ = f.req.W.Write(f.gzip.End()) // an error means that the client is gone
 	}
-	event.put, kept = wire.AppendPair(event.put, view, e)
-	return kept
-}
-
-func (f *follower) appendValues(rev uint64, event valueEvent) {
-	b := slices.Grow(f.unsent, len(event.put)+128)
-	if event.more {
-		b = append(b, noPosition...)
-	} else {
-		b = wire.AppendEventID(b, f.epoch, rev)
-	}
-	b = append(b, "\ndata: "...)
-
-	first := len(b) // each field begins with a comma, and the first comma becomes the brace
-	if event.reset {
-		b = append(b, `,"reset":true`...)
-	}
-	if event.put != nil {
-		b = append(append(b, event.put...), ']')
-	}
-	b = wire.AppendTexts(b, `,"deleted":`, event.deleted)
-	if event.more {
-		b = append(b, `,"more":true`...)
-	}
-	if len(b) == first {
-		b = append(b, ',')
-	}
-	b[first] = '{'
-	f.unsent = append(b, "}\n\n"...)
-}
-
-// netEffect is the last state of each key that some items changed.
-type netEffect struct {
-	entries map[string]*todo.Entry // nil if the key is gone
-	size    int                    // of the entries with their bytes
-}
-
-func (n *netEffect) add(item *todo.Item, list string) {
-	key := item.Entry.More.UID
-	old, e := n.entries[key], &item.Entry
-	if item.Kind == todo.Delete || item.List != list {
-		leftID := item.Entry.ID
-		if item.Kind == todo.Move {
-			leftID = item.Origin.ID
-		}
-		if old != nil && old.ID != leftID { // an undo lists the new holder of a key first
-			return
-		}
-		e = nil
-	}
-	n.entries[key] = e
-	n.size += sizeOf(e) - sizeOf(old)
-}
-
-func sizeOf(e *todo.Entry) int {
-	if e == nil {
-		return 0
-	}
-	return len(e.More.UID) + len(e.More.Notes) + e.More.BytesRef().Size
-}
-
-// take returns the effect as an event, and empties n. kept is false if the bytes of a value are no longer kept.
-func (n *netEffect) take(view *fsm.View) (event valueEvent, kept bool) {
-	for _, key := range slices.Sorted(maps.Keys(n.entries)) {
-		if n.entries[key] == nil {
-			event.deleted = append(event.deleted, key)
-		} else if !event.add(view, n.entries[key]) {
-			return event, false
-		}
-	}
-	clear(n.entries)
-	n.size = 0
-	return event, true
+	return true
 }

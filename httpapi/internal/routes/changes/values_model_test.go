@@ -1,144 +1,132 @@
 package changes
 
 import (
-	"bufio"
-	"cmp"
-	"context"
 	"encoding/base64"
-	"encoding/json"
 	"fmt"
 	"maps"
+	"math"
 	"math/rand/v2"
-	"net/http"
-	"os"
-	"strconv"
+	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
+	"todod/deploy/testseed"
 	"todod/fsm"
 	"todod/fsm/todo"
-	"todod/httpapi/api"
 	"todod/httpapi/internal/apitest"
+	"todod/httpapi/internal/web"
 	"todod/server"
 )
 
-// copyOfKeys is a client of /watch with the three rules of the manual. It records its copy at each complete event.
-type copyOfKeys struct {
-	query  string
-	wants  func(key string) bool
-	mu     sync.Mutex
-	lastID string
-	keys   map[string]string
-	seen   []stateAt
-	cancel context.CancelFunc
-	done   chan struct{}
-	counts map[string]int
+// The copy of each client equals the list at every complete event, and no change of it lacks an event.
+// The clients reconnect at random, also in the middle of a load.
+func TestWatchedValuesEqualTheList(t *testing.T) {
+	t.Run("without accounts", func(t *testing.T) {
+		runValuesModel(t, &valuesModel{w: apitest.NewWorld(t), rand: testseed.Rand(t, 1)})
+	})
+	t.Run("at version 9", func(t *testing.T) {
+		node := apitest.NewNodeAt(t, 9)
+		w := apitest.NewWorld(t, func(cfg *web.Config) { cfg.Node = node })
+		w.Node = node
+		runValuesModel(t, &valuesModel{w: w, rand: testseed.Rand(t, 2)})
+	})
+	t.Run("with accounts", func(t *testing.T) {
+		p := apitest.NewPeople(t, "ann", "bob")
+		runValuesModel(t, &valuesModel{w: p.World, rand: testseed.Rand(t, 3), owner: p.Secrets["ann"], guest: p.Secrets["bob"]})
+	})
 }
 
-type stateAt struct {
-	id    string
-	reset bool
-	keys  map[string]string
-}
+const modelSteps = 250
 
-// connect reads events until it is cancelled, or has read maxEvents.
-func (c *copyOfKeys) connect(w *apitest.World, maxEvents int) {
-	ctx, cancel := context.WithCancel(w.T.Context())
-	c.cancel, c.done = cancel, make(chan struct{})
-	go func() {
-		defer close(c.done)
-		defer cancel()
-		req, _ := http.NewRequestWithContext(ctx, "GET", "http://"+w.Addr+"/v1/lists/a/watch?"+c.query, nil)
-		if c.lastID != "" {
-			req.Header.Set("Last-Event-ID", c.lastID)
-		}
-		resp, err := http.DefaultClient.Do(req)
-		if err != nil {
-			return
-		}
-		defer resp.Body.Close()
-		if resp.StatusCode != http.StatusOK {
-			w.T.Errorf("the stream after %q gave %d, want 200", c.lastID, resp.StatusCode)
-			return
-		}
-		lines := bufio.NewReader(resp.Body)
-		var id, data string
-		for loading := false; maxEvents != 0; {
-			line, err := lines.ReadString('\n')
-			if err != nil {
-				return
-			}
-			switch field, value, _ := strings.Cut(strings.TrimSuffix(line, "\n"), ": "); {
-			case field == "id":
-				id = value
-			case field == "data":
-				data = value
-			case line == "\n":
-				loading = c.apply(w.T, id, data, loading)
-				if data != "" {
-					maxEvents--
-				}
-				data = ""
-			}
-		}
-	}()
-}
+func runValuesModel(t *testing.T, m *valuesModel) {
+	m.states = map[string]map[string]string{}
+	m.record()
+	m.do("PUT", "/v1/lists/a/values/p/0", "first")
+	m.share()
+	copies := m.newCopies()
+	for _, c := range copies {
+		c.connect(m.w, math.MaxInt)
+	}
 
-func (c *copyOfKeys) apply(t testing.TB, id, data string, loading bool) (stillLoading bool) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.lastID = id
-	var event api.ValueEvent
-	if data != "" {
-		if err := json.Unmarshal([]byte(data), &event); err != nil {
-			t.Errorf("event %s: %v", id, err)
+	for i := range modelSteps {
+		m.step()
+		if i == modelSteps/2 {
+			m.changeMoreThanAnEventHolds()
 		}
-	} else if id == "0" {
-		return loading
+		m.maybeReconnect(copies[m.rand.IntN(len(copies))])
 	}
-	if event.Reset {
-		clear(c.keys)
-		c.counts["resets"]++
-	}
-	for _, p := range event.Put {
-		c.keys[p.Key] = digest(string(p.Base64)+*cmp.Or(p.Value, new("")), p.TTL)
-	}
-	for _, key := range event.Deleted {
-		delete(c.keys, key)
-	}
-	if event.More {
-		c.counts["parts"]++
-		return true
-	}
-	if data != "" { // an id alone only moves the position, which must be right too
-		c.counts["events"]++
-	}
-	c.seen = append(c.seen, stateAt{id, event.Reset || loading || data == "", maps.Clone(c.keys)})
-	return false
-}
 
-func digest(value string, ttl uint64) string {
-	return fmt.Sprintf("%d %d %.24q", ttl, len(value), value)
+	m.do("PUT", "/v1/lists/a/values/p/1", "the end")
+	m.share()
+	m.do("PUT", "/v1/lists/a/values/p/1", "the very end")
+	for _, c := range copies {
+		c.disconnect()
+		c.connect(m.w, math.MaxInt)
+		apitest.WaitUntil(t, c.target+" to reach "+m.now, func() bool { return c.isAt(m.now) })
+		c.disconnect()
+		m.check(t, c)
+	}
 }
 
 // valuesModel sends random writes, and records the keys of the list a after each.
 type valuesModel struct {
-	w      *apitest.World
-	rand   *rand.Rand
+	w            *apitest.World
+	rand         *rand.Rand
+	owner, guest string // their secrets; "" without accounts
+
 	states map[string]map[string]string // by event id
-	order  []string
-	now    string
+	order  []string                     // of the ids
+	log    map[string]string            // the request that led to each id
+	now    string                       // the newest id
 	rev    uint64
-	counts map[string]int
-	log    []string
 	backup string
 	serial int
 }
 
+// newCopies returns clients of all keys, of a prefix and of one key. With accounts, the guest has two of them.
+func (m *valuesModel) newCopies() []*copyOfKeys {
+	copies := []*copyOfKeys{
+		{target: "/v1/lists/a/watch?", wants: func(string) bool { return true }},
+		{target: "/v1/lists/a/watch?prefix=p/", wants: func(key string) bool { return strings.HasPrefix(key, "p/") }},
+		{target: "/v1/lists/a/watch?key=p/1", wants: func(key string) bool { return key == "p/1" }},
+	}
+	copies[0].secret = m.owner
+	for _, c := range copies[1:] {
+		if m.guest != "" {
+			c.target += "&owner=ann"
+			c.secret, c.isGuest = m.guest, true
+		}
+	}
+	return copies
+}
+
+func (m *valuesModel) maybeReconnect(c *copyOfKeys) {
+	switch m.rand.IntN(20) {
+	case 0: // it stays away for a while
+		c.disconnect()
+	case 1: // it starts again
+		c.disconnect()
+		c.lastID = ""
+		c.connect(m.w, math.MaxInt)
+	case 2: // it is cut off after one event
+		c.disconnect()
+		c.connect(m.w, 1)
+	case 3, 4:
+		c.disconnect()
+		c.connect(m.w, math.MaxInt)
+	}
+}
+
+func (m *valuesModel) principal() string {
+	if m.owner == "" {
+		return ""
+	}
+	return fsm.HashSecret(m.owner)
+}
+
 func (m *valuesModel) view() *server.Reading {
-	view, err := m.w.Node.Read(m.w.T.Context(), server.ReadOptions{Level: server.Stale})
+	view, err := m.w.Node.Read(m.w.T.Context(), server.ReadOptions{Level: server.Stale, Principal: m.principal()})
 	if err != nil {
 		m.w.T.Fatal(err)
 	}
@@ -193,7 +181,7 @@ func (m *valuesModel) command() string {
 	case n < 5:
 		return head("put") + fmt.Sprintf(`"key":%q,"value":%q}`, m.key(), []string{"", "x", "y"}[m.rand.IntN(3)])
 	case n < 9:
-		large := fmt.Sprint(m.serial, []string{"\xff", "text"}[m.rand.IntN(2)], strings.Repeat("z", 100<<10))
+		large := fmt.Sprint(m.serial, []string{"\xff", "text"}[m.rand.IntN(2)], strings.Repeat("z", 20<<10))
 		return head("put") + fmt.Sprintf(`"key":%q,"base64":%q}`, m.key(), base64.StdEncoding.EncodeToString([]byte(large)))
 	case n < 13:
 		return head("put") + fmt.Sprintf(`"key":"p/%d","value":"up","ttl":60}`, m.rand.IntN(2))
@@ -214,127 +202,119 @@ func (m *valuesModel) command() string {
 	return byID("patch") + fmt.Sprintf(`,"uid":%q}`, m.key())
 }
 
-func (m *valuesModel) do(kind, method, path, body string, header ...string) *apitest.Answer {
-	answer := m.w.Do(method, path, body, header...)
-	if answer.Status < 300 {
-		m.counts[kind]++
-		m.log = append(m.log, fmt.Sprintf("after %s: %s %s %.300s", m.now, method, path, strings.ReplaceAll(body, "enp6", "")))
+func (m *valuesModel) do(method, path, body string, header ...string) *apitest.Answer {
+	if m.owner != "" {
+		header = append(header, "Authorization: Bearer "+m.owner)
 	}
+	before := m.now
+	answer := m.w.Do(method, path, body, header...)
 	m.record()
+	if m.log == nil {
+		m.log = map[string]string{}
+	}
+	if m.now != before {
+		m.log[m.now] = fmt.Sprintf("%s %s %.300s", method, path, strings.ReplaceAll(body, "enp6", ""))
+	}
 	return answer
+}
+
+// share lets the guest read the list a, if there are accounts and the list exists.
+func (m *valuesModel) share() {
+	if m.guest != "" {
+		m.do("PUT", "/v1/lists/a/shares/bob", `{"may":"read"}`)
+	}
 }
 
 func (m *valuesModel) step() {
 	switch n := m.rand.IntN(200); {
-	case n < 100:
-		m.do("single", "POST", "/v1/batch", `{"commands":[`+m.command()+`]}`)
-	case n < 135:
-		m.do("batch", "POST", "/v1/batch", `{"commands":[`+m.command()+","+m.command()+","+m.command()+`]}`)
-	case n < 165:
-		m.do("undo", "POST", "/v1/undo", fmt.Sprintf(`{"rev":%d}`, m.rev-min(m.rev, uint64(m.rand.IntN(3)/2))))
+	case n < 90:
+		m.do("POST", "/v1/batch", apitest.BatchOf(m.command()))
+	case n < 125:
+		m.do("POST", "/v1/batch", apitest.BatchOf(m.command(), m.command(), m.command()))
+	case n < 155:
+		m.undo(m.rev - min(m.rev, uint64(m.rand.IntN(3)/2)))
+	case n < 158: // a key that only an undo can take away
+		m.do("POST", "/v1/lists/a/entries", `{"title":"a to-do"}`)
+		m.do("POST", "/v1/batch", apitest.BatchOf(fmt.Sprintf(`{"op":"patch","list":"a","id":%d,"uid":%q}`, m.lastID(), m.key())))
+		m.undo(m.rev)
+	case n < 170:
+		m.expire()
 	case n < 178:
-		if e := m.entry("a"); e.More.Get().TTL != 0 {
-			m.counts["expiry"]++
-			_, _ = m.w.Node.Write(m.w.T.Context(), todo.Command{Ops: []todo.Op{{Kind: todo.Expire, List: "a", ID: e.ID}}}, server.WriteOptions{})
-			m.record()
-		}
-	case n < 186:
-		m.do("untrash", "POST", fmt.Sprintf("/v1/lists/a/trash/%d/restore", 1+m.rand.Uint64N(m.entry("a").ID+3)), "")
-	case n < 189:
-		m.do("purge", "DELETE", fmt.Sprintf("/v1/lists/a/trash/%d", 1+m.rand.Uint64N(m.entry("a").ID+3)), "")
+		m.do("POST", fmt.Sprintf("/v1/lists/a/trash/%d/restore", 1+m.rand.Uint64N(m.entry("a").ID+3)), "")
+	case n < 181:
+		m.do("DELETE", fmt.Sprintf("/v1/lists/a/trash/%d", 1+m.rand.Uint64N(m.entry("a").ID+3)), "")
 	case n < 191:
-		m.do("colour", "PATCH", "/v1/lists/a", fmt.Sprintf(`{"colour":"#0000%02d"}`, m.rand.IntN(99)))
-	case n < 192:
-		m.do("delete list", "DELETE", "/v1/lists/a", "")
-		m.do("restore list", "POST", "/v1/lists/a/restore"+[]string{"", "?as=c" + fmt.Sprint(m.rev)}[m.rand.IntN(2)], "")
+		m.changeList()
+	case n < 193 && m.backup == "":
+		m.backup = m.do("GET", "/v1/backup", "").Body
 	case n < 193:
-		away := fmt.Sprint("r", m.rev)
-		m.do("rename", "PATCH", "/v1/lists/a", `{"name":"`+away+`"}`)
-		m.do("single", "PUT", "/v1/lists/"+away+"/values/p/away", "1")
-		m.do("rename back", "PATCH", "/v1/lists/"+away, `{"name":"a"}`)
-	case n < 194 && m.backup == "":
-		m.backup = m.w.Do("GET", "/v1/backup", "").Body
-	case n < 194:
-		m.do("restore", "POST", "/v1/restore", m.backup, "Content-Type: application/octet-stream")
+		m.do("POST", "/v1/restore", m.backup, "Content-Type: application/octet-stream")
 	case n < 195:
-		m.counts["rev gap"]++
 		m.w.Node.SkipRevs()
 		m.record()
 	default: // changes of purged keys are hidden after a minute, and replaced bytes are deleted after a day
-		m.counts["minutes"]++
 		m.w.Node.Mu.Lock()
 		m.w.Node.Now += []time.Duration{2 * time.Minute, 25 * time.Hour}[m.rand.IntN(2)].Milliseconds()
 		m.w.Node.Mu.Unlock()
-		m.w.Do("POST", "/v1/lists/clock/entries", `{"title":"tick"}`)
-		m.record()
+		m.do("POST", "/v1/lists/clock/entries", `{"title":"tick"}`)
 	}
 }
 
-// The copy of each client equals the list at every complete event, and no change of it lacks an event.
-func TestWatchedValuesEqualTheList(t *testing.T) {
-	seeds, _ := strconv.Atoi(cmp.Or(os.Getenv("SEEDS"), "3"))
-	total := map[string]int{}
-	for seed := range uint64(seeds) {
-		t.Run(fmt.Sprint(seed), func(t *testing.T) { runValuesModel(t, seed, total) })
-	}
-	t.Log(total)
+func (m *valuesModel) undo(rev uint64) { m.do("POST", "/v1/undo", fmt.Sprintf(`{"rev":%d}`, rev)) }
+
+func (m *valuesModel) lastID() uint64 {
+	view := m.view()
+	defer view.Close()
+	list, _ := view.List("a")
+	return max(1, list.LastID)
 }
 
-func runValuesModel(t *testing.T, seed uint64, counts map[string]int) {
-	w := apitest.NewWorld(t)
-	w.HTTP.Handler = w.Srv // without the contract, which some answers of an undo break
-	m := &valuesModel{w: w, rand: rand.New(rand.NewPCG(seed, 1)), states: map[string]map[string]string{}, counts: counts}
+func (m *valuesModel) expire() {
+	e := m.entry("a")
+	if e.More.Get().TTL == 0 {
+		return
+	}
+	expiry := apitest.One(todo.Op{Kind: todo.Expire, List: "a", ID: e.ID})
+	if _, err := m.w.Node.Write(m.w.T.Context(), expiry, server.WriteOptions{Principal: m.principal()}); err != nil {
+		m.w.T.Fatal(err)
+	}
 	m.record()
-	copies := []*copyOfKeys{
-		{query: "", wants: func(string) bool { return true }},
-		{query: "prefix=p/", wants: func(key string) bool { return strings.HasPrefix(key, "p/") }},
-		{query: "key=p/1", wants: func(key string) bool { return key == "p/1" }},
-	}
-	for _, c := range copies {
-		c.keys, c.counts = map[string]string{}, map[string]int{}
-		c.connect(w, -1)
-	}
-
-	for range 400 {
-		m.step()
-		c := copies[m.rand.IntN(len(copies))]
-		switch n := m.rand.IntN(20); n {
-		case 0, 1, 2, 3:
-			c.cancel()
-			<-c.done
-			if n == 1 {
-				c.lastID = ""
-			}
-			if n > 0 { // else it stays away for a while
-				counts["reconnects"]++
-				c.connect(w, []int{-1, -1, 1}[m.rand.IntN(3)])
-			}
-		}
-	}
-
-	m.do("single", "PUT", "/v1/lists/a/values/p/1", "the end")
-	for _, c := range copies {
-		c.cancel()
-		<-c.done
-		c.connect(w, -1)
-		for deadline := time.Now().Add(20 * time.Second); !c.isAt(m.now); time.Sleep(5 * time.Millisecond) {
-			if time.Now().After(deadline) {
-				t.Fatalf("%q did not reach %s", c.query, m.now)
-			}
-		}
-		c.cancel()
-		<-c.done
-		m.check(t, c)
-		for name, n := range c.counts {
-			counts[name] += n
-		}
-	}
 }
 
-func (c *copyOfKeys) isAt(id string) bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.lastID == id
+// changeList changes the list a as a whole.
+func (m *valuesModel) changeList() {
+	away := fmt.Sprint("r", m.rev)
+	switch m.rand.IntN(5) {
+	case 0:
+		m.do("PATCH", "/v1/lists/a", fmt.Sprintf(`{"colour":"#0000%02d"}`, m.rand.IntN(99)))
+	case 1:
+		m.do("DELETE", "/v1/lists/a", "")
+		m.do("POST", "/v1/lists/a/restore"+[]string{"", "?as=" + away}[m.rand.IntN(2)], "")
+	case 2:
+		m.do("PATCH", "/v1/lists/a", `{"name":"`+away+`"}`)
+		m.do("PUT", "/v1/lists/"+away+"/values/p/away", away)
+		m.do("PATCH", "/v1/lists/"+away, `{"name":"a"}`)
+	case 3: // another list gets the watched name
+		m.do("PATCH", "/v1/lists/a", `{"name":"`+away+`"}`)
+		m.do("PATCH", "/v1/lists/b", `{"name":"a"}`)
+	case 4:
+		m.do("DELETE", "/v1/lists/a/shares/bob", "")
+		m.do("PUT", "/v1/lists/a/values/p/1", away)
+	}
+	m.do("PUT", "/v1/lists/a/values/q/0", away)
+	m.share()
+}
+
+// changeMoreThanAnEventHolds moves over 4 MiB of values into the list at once, and then deletes them.
+func (m *valuesModel) changeMoreThanAnEventHolds() {
+	var moves []string
+	for i := range 9 {
+		m.do("PUT", fmt.Sprint("/v1/lists/large/values/q/large", i), strings.Repeat("z", 500<<10)).Want(201, "")
+		moves = append(moves, fmt.Sprintf(`{"op":"move","list":"large","id":%d,"to":"a"}`, i+1))
+	}
+	m.do("POST", "/v1/batch", apitest.BatchOf(moves...)).Want(200, "")
+	m.do("DELETE", "/v1/lists/a/values?prefix=q/large&purge=true", "").Want(200, "")
+	m.do("DELETE", "/v1/lists/large?purge=true", "").Want(204, "")
 }
 
 func (m *valuesModel) check(t *testing.T, c *copyOfKeys) {
@@ -343,30 +323,23 @@ func (m *valuesModel) check(t *testing.T, c *copyOfKeys) {
 		maps.DeleteFunc(want, func(key, _ string) bool { return !c.wants(key) })
 		return want
 	}
-	place := map[string]int{}
-	for i, id := range m.order {
-		place[id] = i
-	}
 	for i, got := range c.seen {
-		if want := stateOf(got.id); !maps.Equal(got.keys, want) {
-			for _, line := range m.log {
-				if at := place[strings.TrimSuffix(strings.Fields(line)[1], ":")]; at < place[got.id] && at > place[got.id]-5 {
-					t.Log(line)
-				}
+		at := slices.Index(m.order, got.id)
+		if want := stateOf(got.id); at < 0 || !maps.Equal(got.keys, want) {
+			for _, id := range m.order[max(0, at-5) : at+1] {
+				t.Log(id, m.log[id])
 			}
-			t.Fatalf("%q at %s has\n%v, want\n%v", c.query, got.id, got.keys, want)
+			t.Fatalf("%s at %s has\n%v, want\n%v", c.target, got.id, got.keys, want)
 		}
-		if i == 0 || got.reset {
+		if got.loaded {
 			continue
 		}
+
 		before := c.seen[i-1]
-		for _, id := range m.order[place[before.id]:place[got.id]] {
+		for _, id := range m.order[slices.Index(m.order, before.id):at] {
 			if !maps.Equal(stateOf(id), before.keys) {
-				t.Fatalf("%q got no event for %s", c.query, id)
+				t.Fatalf("%s got no event for %s: %s", c.target, id, m.log[id])
 			}
-		}
-		if maps.Equal(before.keys, got.keys) {
-			m.counts["events that changed nothing"]++
 		}
 	}
 }
