@@ -66,7 +66,8 @@ func (j *jsonEncoder) Encode(e *Entry) error {
 	return j.write(struct {
 		*api.Entry
 		Comments []api.Comment `json:"comments,omitempty"`
-	}{&e.Entry, e.Comments})
+		Imported string        `json:"imported,omitempty"`
+	}{&e.Entry, e.Comments, e.Imported})
 }
 
 // write writes an array element on a new line.

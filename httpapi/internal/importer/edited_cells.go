@@ -21,19 +21,31 @@ type version struct {
 	todo.Entry
 	changed todo.FieldSet // by that change
 	undated bool          // it may also have later changes, which have expired
+	isUndo  bool
 }
+
+// beforeOmittedPuts makes the fields that a put sets unknown. No cell has these values.
+var beforeOmittedPuts = todo.Fields{Set: todo.FieldTitle | todo.FieldNotes, Title: "\x00", More: &todo.More{Notes: "\x00"}}
 
 // versions returns the versions of a to-do that its history has, newest first.
 func (im *Importer) versions(r *server.Reading, list string, e *todo.Entry) []version {
 	state, all := *e, []version{{Entry: *e}}
 	traces, _, _ := r.History(list, e.ID, 0, todo.MaxTraces)
+	rev := e.Rev // of state
 	for i, t := range traces {
+		if t.Kind != todo.Add && t.Rev != rev && state.HasOnlyValueFields() { // the history leaves out the puts of a busy key
+			all = append(all, version{Entry: state, changed: beforeOmittedPuts.Set, undated: true})
+			state = state.With(&beforeOmittedPuts)
+		}
+		rev = t.Was
+
 		state.Updated = t.At
 		if t.Kind == todo.Add { // the history always ends with it, even if changes have expired, or were made in another list
-			return append(all, version{state, ^todo.FieldSet(0), i == 0 || !im.isFirstChange(r, list, e, &traces[i-1])})
+			undated := i == 0 || !im.isFirstChange(r, list, e, &traces[i-1])
+			return append(all, version{Entry: state, changed: ^todo.FieldSet(0), undated: undated})
 		}
 		t.From.Set = t.Changed()
-		all = append(all, version{Entry: state, changed: t.From.Set})
+		all = append(all, version{Entry: state, changed: t.From.Set, isUndo: t.As != 0})
 		state = state.With(&t.From)
 	}
 	return all
@@ -60,6 +72,11 @@ func oldestWith(versions []version, fits func(v *version) bool) *version {
 		}
 	}
 	return nil
+}
+
+// hadValue reports whether a field has the value with a hash in any of the versions.
+func hadValue(versions []version, f *field, hash string) bool {
+	return slices.ContainsFunc(versions, func(v version) bool { return hashOf(f.text(&v.Entry)) == hash })
 }
 
 // isExportOf reports whether the row of an item has exactly the time of change of a to-do.
@@ -129,6 +146,7 @@ func hashesOf(v *version) hashes {
 type ownRow struct {
 	mark, lastMark exportMark // of the row, and of the newest export that was imported
 	cells, stored  hashes
+	imports        imports
 	versions       []version // of the to-do, newest first
 
 	exported hashes        // the row as it was exported; nil if that is unknown
@@ -141,7 +159,8 @@ type ownRow struct {
 // readOwnRow collects what is needed to merge a row of todod's own CSV into the to-do old: the values that the row had
 // when it was exported, and the fields that have changed in todod since. cells has the hashes of the row's values.
 func (im *Importer) readOwnRow(r *server.Reading, it *item, old *todo.Entry, cells hashes) *ownRow {
-	row := &ownRow{mark: it.exportMark(), cells: cells, stored: storedHashes(old), versions: im.versions(r, it.list, old)}
+	row := &ownRow{mark: it.exportMark(), cells: cells, imports: importsOf(old), versions: im.versions(r, it.list, old)}
+	row.stored = row.imports.baseline(ownTables)
 	row.lastMark = row.stored.exportMark()
 	// The row's time of change names the version in the history that was exported. exportedIn finds that version.
 	original := row.versions
@@ -175,11 +194,11 @@ func (im *Importer) readOwnRow(r *server.Reading, it *item, old *todo.Entry, cel
 
 // firstImport returns the hashes that the first import of an export has stored, or nil.
 func (row *ownRow) firstImport(mark exportMark) hashes {
-	v := oldestWith(row.versions, func(v *version) bool { return storedHashes(&v.Entry)[exportLetter] == mark.id })
+	v := oldestWith(row.versions, func(v *version) bool { return importsOf(&v.Entry).from(ownTables)[exportLetter] == mark.id })
 	if v == nil || mark.id == "" {
 		return nil
 	}
-	return storedHashes(&v.Entry)
+	return importsOf(&v.Entry).from(ownTables)
 }
 
 // changedAfter returns the fields that were changed after a time in Unix milliseconds. Imports of the row's export do not count.
@@ -189,7 +208,7 @@ func (row *ownRow) changedAfter(at int64) (set todo.FieldSet) {
 		if v.Updated <= at {
 			break
 		}
-		mark := storedHashes(&v.Entry).exportMark()
+		mark := importsOf(&v.Entry).newest().exportMark()
 		catchesUp := mark.id == row.mark.id || row.isCopy && mark.before(row.mark)
 		if v.changed&todo.FieldImported == 0 || !catchesUp {
 			set |= v.changed
@@ -218,7 +237,7 @@ func (row *ownRow) applies(f *field) bool {
 		return false
 	case row.isEdited(f):
 		asExported := row.exported != nil && current == row.exported[f.letter]
-		return untouched || asExported
+		return untouched || asExported && !row.wasTakenBack(f)
 	// An unedited cell can only update a copy, and never replaces a change that was made in todod.
 	case !row.isCopy || !untouched:
 		return false
@@ -226,11 +245,20 @@ func (row *ownRow) applies(f *field) bool {
 	// assignee (laterFilled). "Open" is not empty, because somebody may have reopened the to-do.
 	case !wasImported:
 		mayFill := !row.mark.before(row.lastMark) || f.set&laterFilled != 0
-		return mayFill && current == "" && f.set != todo.FieldDone
+		return mayFill && !row.imports.hadField(f) && current == "" && f.set != todo.FieldDone
 	}
 	// A newer export replaces the last imported value, unless that was an edit in the earlier file.
 	previous, previousKnown := row.previous[f.letter]
 	return row.lastMark.before(row.mark) && row.isAsImported(f) && (!previousKnown || previous == lastImported)
+}
+
+// wasTakenBack reports whether a field got the value of its cell after the export, and an edit has replaced it.
+func (row *ownRow) wasTakenBack(f *field) bool {
+	gotCell := slices.ContainsFunc(row.versions, func(v version) bool {
+		isLater := sortableTime(time.UnixMilli(v.Updated)) > row.mark.time
+		return isLater && v.changed&f.set != 0 && hashOf(f.text(&v.Entry)) == row.cells[f.letter]
+	})
+	return gotCell && isEditedInTodod(row.versions, f)
 }
 
 // isEdited reports whether somebody has edited a cell. If the export is unknown, the cell must differ from its first import and from

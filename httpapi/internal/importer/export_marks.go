@@ -1,9 +1,12 @@
 package importer
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"time"
+
+	"todod/fsm/todo"
 )
 
 // exportMark identifies the export of todod that a row is from, by the time of change in the row. It is stored with the hashes.
@@ -21,12 +24,20 @@ func sortableTime(at time.Time) string {
 	return fmt.Sprintf("%s%06d", seconds[:hashLength], at.Nanosecond()/1e6)
 }
 
-// exportMark returns the mark of a row of todod's CSV or JSON, or the zero value.
+// exportMark returns the mark of a row that todod has exported with its time of change, or the zero value.
 func (it *item) exportMark() exportMark {
-	if it.origin.Updated == "" || it.source.Updated.IsZero() {
+	updated := it.source.Updated
+	if !it.origin.Own || updated.IsZero() {
 		return exportMark{}
 	}
-	return exportMark{hashOf(it.origin.Updated), sortableTime(it.source.Updated)}
+	cell := cmp.Or(it.origin.Updated, updated.UTC().Format(time.RFC3339Nano))
+	return exportMark{hashOf(cell), sortableTime(updated)}
+}
+
+// isOlderExport reports whether a newer export than that of the item was imported into old, from the same source.
+func (it *item) isOlderExport(old *todo.Entry) bool {
+	mark := it.exportMark()
+	return mark.id != "" && mark.before(importsOf(old).from(it.from).exportMark())
 }
 
 // exportMark returns the mark of the export that the hashes are from.

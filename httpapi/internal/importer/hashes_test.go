@@ -18,7 +18,8 @@ func TestEveryFieldHasAHash(t *testing.T) {
 }
 
 func TestEachHashHasItsOwnLetter(t *testing.T) {
-	taken := []byte{headingLetter, readerLetter, wordsLetter, correctedLetter, exportLetter, exportTimeLetter, exportMillisLetter}
+	taken := []byte{headingLetter, readerLetter, wordsLetter, correctedLetter, sourceLetter,
+		exportLetter, exportTimeLetter, exportMillisLetter}
 	for _, f := range fields {
 		if f.letter < 'a' || f.letter > 'z' || slices.Contains(taken, f.letter) {
 			t.Errorf("%s cannot have the letter %c: choose a small letter other than those in %q", f.name, f.letter, taken)

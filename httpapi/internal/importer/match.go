@@ -76,7 +76,7 @@ func (im *Importer) lookUp(r *server.Reading, it *item, uid string) match {
 func (im *Importer) samePlace(it *item, e *todo.Entry, parent uint64) bool {
 	stored, origin := e.More.Get(), &it.origin
 	if stored.Imported != "" { // the last import has stored hashes
-		sectionHash := storedHashes(e)[headingLetter]
+		sectionHash := importsOf(e).from(otherPrograms)[headingLetter]
 		return sectionHash == "" || origin.Section == "" || sectionHash == hashOf(origin.Section)
 	}
 	// The item's parent had to take another UID, because a second to-do has its title. An entry below another parent then

@@ -108,7 +108,7 @@ func (im *Importer) planParents(r *server.Reading, part []orphan) (ops []todo.Op
 		}
 		// Add the parent to the stored hashes, by which the next import tells what the file has changed.
 		if old.More.Get().Imported != "" {
-			storeHashes(&op.Fields, &old, hashes{parentLetter: hashOf(o.item.origin.Parent)})
+			o.item.storeHashes(&op.Fields, &old, hashes{parentLetter: hashOf(o.item.origin.Parent)})
 		}
 		ops = append(ops, op)
 		orphanOfOp = append(orphanOfOp, i)

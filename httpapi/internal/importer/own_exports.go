@@ -28,6 +28,41 @@ func (h hashes) only(set todo.FieldSet) hashes {
 	return some
 }
 
+// outdatedFields returns the fields in which a row may only be out of date, or lack what its format cannot hold. The row is from
+// one of todod's exports that name no version of their to-do, such as todo.txt. after is old with the row's values.
+func (im *Importer) outdatedFields(r *server.Reading, it *item, old, after *todo.Entry) (outdated todo.FieldSet) {
+	all := importsOf(old)
+	isFirstOfFormat := len(all.from(it.from)) == 0
+	isOlderExport := it.isOlderExport(old)
+	versions := im.versions(r, it.list, old)
+	omitted := map[string]int{}
+	im.format.CountOmitted(old, omitted)
+
+	for i := range fields {
+		f := &fields[i]
+		current := f.text(old)
+		isFormerValue := hadValue(versions, f, hashOf(f.text(after)))
+		isAsImported := current == "" || hashOf(current) == all.baseline(it.from)[f.letter]
+		switch {
+		case isOlderExport, isFormerValue && isEditedInTodod(versions, f):
+			outdated |= f.set
+		case isFirstOfFormat && (isFormerValue || !isAsImported || omitted[f.name] > 0):
+			outdated |= f.set
+		}
+	}
+	return outdated
+}
+
+// isEditedInTodod reports whether the last change of a field was neither an import nor an undo.
+func isEditedInTodod(versions []version, f *field) bool {
+	for _, v := range versions {
+		if v.changed&f.set != 0 {
+			return v.changed&todo.FieldImported == 0 && !v.isUndo
+		}
+	}
+	return false
+}
+
 // adoptZone gives a list that the import of one list has created the time zone that the file names, so that its times keep their
 // instants. A list that existed keeps its zone, and the report says so.
 func (im *Importer) adoptZone() error {

@@ -18,7 +18,7 @@ func (it *item) keepUnread(old *todo.Entry) (remark string) {
 	more := *it.fields.More.Get()
 	switch {
 	case !slices.Contains(it.line.Remarks, notedRemark): // the reader has added nothing
-	case storedHashes(old)[notesLetter] == hashOf(more.Notes): // this row has added the to-do, and the notes have the words
+	case importsOf(old).baseline(it.from)[notesLetter] == hashOf(more.Notes): // this row has added the to-do, and the notes have the words
 		it.set &^= todo.FieldNotes
 	default: // use the notes as the file has them
 		more.Notes = it.origin.Notes
