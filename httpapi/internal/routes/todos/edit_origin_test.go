@@ -35,6 +35,53 @@ func TestSendingBackKeepsALaterEdit(t *testing.T) {
 	w.Do("GET", "/v1/lists/job/keys/login", "").Contains(`"notes":"later"`).Omits("priority")
 }
 
+func TestSendingBackKeepsAKeyThatWasMadeAgain(t *testing.T) {
+	t.Parallel()
+	w := apitest.NewWorld(t)
+	stale := readThenEdit(w)
+	w.Do("DELETE", loginByKey, "").Want(204, "")
+	w.Node.Now += 1000
+	w.Do("PUT", loginByKey, `{"title":"Login","notes":"again"}`).Want(201, "")
+
+	for _, path := range []string{loginByKey, "/v1/lists/work/entries/2"} {
+		w.Do("PUT", path, stale).Problem(api.CodePrecondition, "not_applied", "read it again")
+	}
+	w.Do("GET", loginByKey, "").Contains(`"notes":"again"`)
+}
+
+func TestSendingBackKeepsAnEditAfterARestore(t *testing.T) {
+	apitest.InHousehold(t, func(h *apitest.Household) {
+		read := h.Must("ann", "PUT", loginByKey, `{"title":"Login"}`).Body
+		h.Restore(h.Must("ada", "GET", "/v1/backup", "").Body)
+		fresh := h.Must("ann", "PATCH", loginByKey, `{"notes":"later"}`).Body
+
+		h.As("ann", "PUT", loginByKey, read).Problem(api.CodePrecondition, "not_applied", "read it again")
+		h.As("ann", "PUT", loginByKey, fresh).Want(200, "").Contains(`"notes":"later"`)
+	})
+}
+
+func TestSendingBackRefusesAnEditedDueOrList(t *testing.T) {
+	t.Parallel()
+	const due = `"due":"2431-03-04T09:00:00+01:00"`
+	w := apitest.NewWorld(t)
+	w.Add("home", "Milk", "2431-01-01")
+	w.Node.Now += 1000
+	w.Do("PUT", loginByKey, `{"title":"Login","date":"2431-03-04","time":"09:00","tz":"Europe/Berlin"}`).Want(201, "")
+	send := func(old, edited string, header ...string) *apitest.Answer {
+		read := w.Do("GET", loginByKey, "").Contains(old).Body
+		return w.Do("PUT", loginByKey, strings.ReplaceAll(read, old, edited), header...)
+	}
+
+	send(due, `"due":"2431-05-06"`).Problem(api.CodeInvalid, "not_applied", "set date, time and tz")
+	send(due, `"due":null`, "If-Match: *").Problem(api.CodeInvalid, "not_applied", "set date, time and tz")
+	send(`"list":"work"`, `"list":"home"`).Problem(api.CodeInvalid, "not_applied", "/move")
+	send(`"list":"work"`, `"list":"new"`).Problem(api.CodeInvalid, "not_applied", "/move")
+
+	send(due, `"due":"2431-03-04T08:00:00Z"`).Want(200, "").Contains(due)
+	send("2431-03-04", "2431-03-05").Want(200, "").Contains(`"due":"2431-03-05T09:00`)
+	send(`"date":"2431-03-05"`, `"date":"2431-03-06"`).Want(200, "").Contains(`"due":"2431-03-06T09:00`)
+}
+
 func TestETagInTheBodyGuardsNothingElse(t *testing.T) {
 	t.Parallel()
 	for name, send := range map[string]func(w *apitest.World, stale string) *apitest.Answer{
@@ -45,8 +92,16 @@ func TestETagInTheBodyGuardsNothingElse(t *testing.T) {
 		"with If-Match": func(w *apitest.World, stale string) *apitest.Answer {
 			return w.Do("PUT", loginByKey, stale, "If-Match: *")
 		},
-		"from another epoch": func(w *apitest.World, stale string) *apitest.Answer {
-			return w.Do("PUT", loginByKey, strings.Replace(stale, `"etag":"`, `"etag":"1`, 1))
+		"onto another cluster, twice": func(w *apitest.World, stale string) *apitest.Answer {
+			stale = strings.NewReplacer(`"etag":"`, `"etag":"1`, `"created":"2`, `"created":"1`).Replace(stale)
+			w.Do("PUT", loginByKey, stale).Want(200, "")
+			return w.Do("PUT", loginByKey, stale)
+		},
+		"from a deleted list, twice": func(w *apitest.World, stale string) *apitest.Answer {
+			w.Do("DELETE", "/v1/lists/work", "").Want(204, "")
+			w.Node.Now += 1000
+			w.Do("PUT", "/v1/lists/staging/keys/login", stale).Want(201, "")
+			return w.Do("PUT", "/v1/lists/staging/keys/login", stale)
 		},
 		"onto another to-do": func(w *apitest.World, stale string) *apitest.Answer {
 			w.Do("PUT", "/v1/lists/work/keys/other", `{"title":"Other"}`).Want(201, "")
