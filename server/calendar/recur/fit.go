@@ -199,3 +199,16 @@ func FirstSkipped(e *todo.Entry) (first time.Time, wholeYear, ok bool) {
 	}
 	return time.Time{}, false, false
 }
+
+// DescribeSkipped words the result of FirstSkipped, as in "February 2027, and other months without its day". It returns "" if
+// the rule skips nothing.
+func DescribeSkipped(e *todo.Entry) string {
+	switch first, wholeYear, ok := FirstSkipped(e); {
+	case !ok:
+		return ""
+	case wholeYear:
+		return first.Format("2006") + ", and other years without its day"
+	default:
+		return first.Format("January 2006") + ", and other months without its day"
+	}
+}

@@ -22,14 +22,7 @@ func Skipped(e *api.Entry) string {
 		return ""
 	}
 	more := &todo.More{Time: e.Time, Start: e.Start, Repeat: e.Repeat, X: string(e.X)}
-	switch first, wholeYear, ok := recur.FirstSkipped(&todo.Entry{Date: e.Date, More: more}); {
-	case !ok:
-		return ""
-	case wholeYear:
-		return first.Format("2006") + ", and other years without its day"
-	default:
-		return first.Format("January 2006") + ", and other months without its day"
-	}
+	return recur.DescribeSkipped(&todo.Entry{Date: e.Date, More: more})
 }
 
 // EndedSeries returns the sentence to add if completing e has ended the series of a calendar program, and otherwise "".
