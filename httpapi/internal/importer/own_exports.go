@@ -2,6 +2,7 @@ package importer
 
 import (
 	"fmt"
+	"slices"
 
 	"todod/fsm/todo"
 	"todod/httpapi/api"
@@ -63,15 +64,20 @@ func isEditedInTodod(versions []version, f *field) bool {
 	return false
 }
 
-// adoptZone gives a list that the import of one list has created the time zone that the file names, so that its times keep their
-// instants. A list that existed keeps its zone, and the report says so.
-func (im *Importer) adoptZone() error {
-	// With Split, each list gets its zone when it is created. Several lists that go into one have no single zone.
-	if im.job.Split || len(im.job.Lists) != 1 || im.job.Lists[0].TZ == "" {
+// adoptProperties gives a list that the import of one list has created the properties that the file names. With the time
+// zone, its times keep their instants. A list that existed keeps its own.
+func (im *Importer) adoptProperties() error {
+	// With Split, each list gets them when it is created. Several lists that go into one have no single zone or title.
+	if im.job.Split || len(im.job.Lists) != 1 {
 		return nil
 	}
 	from := &im.job.Lists[0]
-	res, err := im.propose(func(r *server.Reading) []todo.Op { return im.planZone(r, from) })
+	if from.TZ+from.Title+from.Colour+from.Sort == "" {
+		return nil
+	}
+	res, err := im.propose(func(r *server.Reading) []todo.Op {
+		return slices.Concat(im.planZone(r, from), im.planLook(r, from))
+	})
 	if err != nil {
 		return err
 	}
@@ -87,7 +93,7 @@ func (im *Importer) adoptZone() error {
 // Otherwise it returns nil, and reports a zone that differs.
 func (im *Importer) planZone(r *server.Reading, fileList *api.List) []todo.Op {
 	l, exists := r.List(im.cfg.List)
-	if !exists {
+	if !exists || fileList.TZ == "" {
 		return nil
 	}
 	zone := l.More.Get().TZ
@@ -108,4 +114,31 @@ func (im *Importer) planZone(r *server.Reading, fileList *api.List) []todo.Op {
 		im.report.remark(fmt.Sprintf("the file's time zone %.64q was left out: times without a zone are in that of the list", fileList.TZ))
 	}
 	return nil
+}
+
+// planLook returns the operation that gives the list the title, colour and sort of the file, if this import has created the list.
+// Under another name it gets no title, which would hide the name that the person has chosen.
+func (im *Importer) planLook(r *server.Reading, fileList *api.List) []todo.Op {
+	_, exists := r.List(im.cfg.List)
+	if !exists || im.cfg.Identity != 0 || im.job.Program != "todod" {
+		return nil
+	}
+	patch := api.ListPatch{Colour: &fileList.Colour, Sort: &fileList.Sort, Title: new("")}
+	if _, name := todo.CutOwner(fileList.Name); name == im.cfg.List {
+		patch.Title = &fileList.Title
+	}
+	if *patch.Title+*patch.Colour+*patch.Sort == "" {
+		return nil
+	}
+
+	op, err := wire.PatchOf(&patch)
+	op.Kind, op.List = todo.PatchList, im.cfg.List
+	if err == nil {
+		err = propose.Check(&todo.Command{Ops: []todo.Op{op}})
+	}
+	if err != nil {
+		im.report.remark(fmt.Sprintf("the title, colour and sort of the list were left out: %s", err))
+		return nil
+	}
+	return []todo.Op{op}
 }
