@@ -86,7 +86,7 @@ func (g *group) checkClaim() error {
 	return nodeerr.Refuse(nodeerr.Joining, "node %s runs on an old copy, so ask %s instead. %s", id, claim.member, claim.explain(id))
 }
 
-// checkSuperseded returns an error while this node yields, as an old copy or to a successor.
+// checkSuperseded returns an error while this node yields: as an old copy, for a lost folder, or to a successor.
 func (g *group) checkSuperseded() error {
 	if err := cmp.Or(g.checkClaim(), g.checkLostFolder()); err != nil {
 		return err

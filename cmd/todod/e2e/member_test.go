@@ -191,6 +191,33 @@ func TestE2EWipedFolder_Race_Slow(t *testing.T) {
 	wiped.wantTitles("bob", []string{"before", rest[0].ID, rest[1].ID})
 }
 
+// Without --join, a wiped member starts as an empty cluster. It refuses clients, and its advice brings it back.
+func TestE2EWipedFolderWithoutJoin_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
+	skipInShortRace(t)
+	t.Parallel()
+	g := newGroup(t, 3)
+	g.nodes[0].add("bob", "before")
+	wiped := g.others(g.leader())[0]
+	member := g.others(wiped)[0]
+	wiped.Kill()
+	must(t, os.RemoveAll(filepath.Join(wiped.Data, wiped.ID)))
+	wiped.Args = nil
+	wiped.start()
+	wiped.waitVerdict("degraded: writes are refused, " + wiped.ID + " has lost its data folder")
+
+	wiped.must(503, "GET", "/readyz", "")
+	wiped.must(503, "GET", entriesPath("bob"), "")
+	said := wiped.must(503, "POST", entriesPath("bob"), newEntry("refused")).problem().Detail
+
+	token := wantCommand(t, 0, append(advisedLine(t, said, "token"), "--server", member.HTTP)...)
+	wantCommand(t, 0, append(withToken(advisedLine(t, said, "join"), token), "--server", wiped.HTTP)...)
+	g.waitReady(wiped)
+	g.waitVoters(3)
+	wiped.add("bob", "after")
+	wiped.wantTitles("bob", []string{"before", "after"})
+}
+
 func TestE2EOneFolderTwoProcesses(t *testing.T) {
 	g := newGroup(t, 1)
 	first := g.nodes[0]
@@ -212,12 +239,15 @@ func TestE2EForeignNodeAtAMembersAddress_Race_Slow(t *testing.T) {
 	gone := ours.others(ours.leader())[0]
 	gone.Kill()
 
+	// It has its data before it gets that address. An empty node would take itself for the member.
 	stranger := newNode(t, gone.ID)
+	stranger.start()
+	waitReady(t, stranger)
+	stranger.add("theirs", "one")
+	stranger.terminate()
 	stranger.Raft, stranger.HTTP = gone.Raft, gone.HTTP
 	stranger.start()
-	theirs := &group{t: t, nodes: []*node{stranger}}
-	theirs.waitReady(stranger)
-	stranger.add("theirs", "one")
+	waitReady(t, stranger)
 
 	rest := ours.others(gone)
 	for i := range 50 {
