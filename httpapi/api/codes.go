@@ -67,6 +67,10 @@ var Statuses = map[Code]int{
 	CodeInternal:     http.StatusInternalServerError,
 }
 
+// ReasonNoAccounts is the Problem.Reason of a request that needs accounts, in a cluster that has none. With CodeSignedOut,
+// the request had a token, which therefore belongs to another cluster.
+const ReasonNoAccounts = "no_accounts"
+
 // ReasonSkippedRev is the Problem.Reason of a CodeGone for a rev whose change the cluster has lost, as when its only machine is
 // restored from an image. IDs from that time may name other entries now.
 const ReasonSkippedRev = "skipped_rev"
