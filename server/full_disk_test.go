@@ -2,9 +2,12 @@ package server
 
 import (
 	"fmt"
+	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
+	"todod/fsm"
 	"todod/fsm/todo"
 	"todod/server/datadir/diskmeter"
 	"todod/server/nodeerr"
@@ -173,5 +176,87 @@ func TestOnlyDeletesWithSubtasksAreLarge(t *testing.T) {
 		wantLarge(todo.Op{Kind: todo.Untrash, ID: 1}, true)
 		wantLarge(todo.Op{Kind: todo.Purge, ID: 1}, true)
 		wantLarge(todo.Op{Kind: todo.Purge, ID: 2}, false)
+	})
+}
+
+// The log cannot use the replica's free pages. If it were kept for the absent node, it would grow until all writes are refused.
+func TestLogOfTightDiskIsCutWhileANodeIsOff(t *testing.T) {
+	withDisks(t, 3, func(d *diskSim) {
+		off := d.followers()[0]
+		d.crash(off)
+		d.addAtLeader(20)
+		missed := d.appliedIndex(d.leader().id) - 10
+
+		d.fillAndSettle(simReserve)
+		if d.leader().group().Compacted(missed) {
+			t.Error("the log was cut although there is room for it")
+		}
+
+		d.fillAndSettle(simReserve * 5 / 8)
+		for _, id := range d.running() {
+			d.await(id+" to cut its log", func() bool { return d.groupOf(id).Compacted(missed) })
+		}
+		d.mustStart(off, nil)
+		d.checkAckedWrites()
+	})
+}
+
+// The free space stays the same. The changes take 24 MiB of the replica, and all but 1 MiB of them become room.
+func TestLowerEventsMiBMakesRoomOnFullDisks(t *testing.T) {
+	withDisks(t, 1, func(d *diskSim) {
+		n := d.node("n1")
+		for turn := range 60 {
+			var ops []todo.Op
+			for i := range 25 {
+				fields := todo.Fields{Title: "job", More: &todo.More{Notes: strings.Repeat(fmt.Sprint(turn%10), 16_000)}}
+				ops = append(ops, todo.Op{Kind: todo.Put, List: "queue", Key: fmt.Sprint(i), Fields: fields})
+			}
+			_, err := n.Write(d.t.Context(), todo.Command{Ops: ops}, WriteOptions{})
+			d.wantNoError(err)
+		}
+		time.Sleep(5 * time.Second) // for the last flush
+		d.fillAndSettle(simReserve - d.groupOf("n1").replica.Space().Free - 4<<20)
+		d.mustRefuse("n1", nodeerr.DiskFull)
+
+		d.wantNoError(n.SetSettings(d.t.Context(), fsm.Settings{EventsMiB: 1}, fsm.Root))
+		d.await("writes to resume", func() bool { _, err := d.add("n1", "bob", WriteOptions{}); return err == nil })
+	})
+}
+
+// Every node warns of a member that could not store a snapshot beside its replica. Writes go on.
+func TestDiskWithoutRoomForASecondReplicaIsTight(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		d := &diskSim{newSim(t)}
+		d.set = func(c *Config) { c.DiskReserve = 64 << 10 } // so that the reserve makes no disk tight
+		d.startCluster(3)
+		for i := range 4 {
+			d.wantTaken("a put on empty disks", d.putBytes("n1", fmt.Sprint(i), largestValue(byte(i))), true)
+		}
+
+		d.disks["n3"].free.Store(3 * 512 << 10)
+		for _, id := range d.ids {
+			d.awaitSeen(id, "n3", diskmeter.Tight)
+		}
+		d.mustAddEntries("n3", 1)
+
+		d.disks["n3"].free.Store(8 << 20)
+		d.awaitSeen("n1", "n3", diskmeter.OK)
+	})
+}
+
+// The leader's disk is the first to run low, because it writes first.
+func TestLeaderHandsOverOnlyForClearlyMoreRoom(t *testing.T) {
+	withDisks(t, 3, func(d *diskSim) {
+		leader := d.leader().id
+		d.fillAndSettle(simReserve + 4<<20)
+		d.wantNoElection(func(string) {
+			d.disks[leader].free.Store(simReserve - 4<<20)
+			d.awaitState(leader, diskmeter.Low)
+			time.Sleep(time.Second)
+		})
+
+		roomy := d.followers()[0]
+		d.disks[roomy].free.Store(2 * simReserve)
+		d.await("the node with room to lead", func() bool { l := d.leader(); return l != nil && l.id == roomy })
 	})
 }

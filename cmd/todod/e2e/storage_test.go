@@ -289,6 +289,69 @@ func TestE2EFollowerExitsOnFullDisk_Race_Slow(t *testing.T) {
 	small.terminate() // before its disk is unmounted
 }
 
+// Each disk has less free space than its replica takes, so a node that was off cannot store a snapshot beside its own. The status
+// warns of that beforehand, and the steps of the node's exit bring it back on the same disk.
+func TestE2EReturnOnADiskForOneReplica_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
+	skipInShortRace(t)
+	var disks []*smallDisk
+	g := startGroup(t, 3, func(n *node) {
+		disk := newSmallDisk(t, "256m")
+		disks = append(disks, disk)
+		n.Data = disk.dir
+		n.Args = append(n.Args, "--disk-reserve", "1MiB")
+	})
+	leader := g.leader()
+	value := strings.Repeat("v", 500_000)
+	for i := range 60 {
+		path := fmt.Sprint("/v1/lists/app/values/", i)
+		waitFor(t, "the put of a value", func() error { return wantStatus(201)(leader.do("PUT", path, value)) })
+	}
+	g.wantSameHashes(g.nodes...)
+	cutLogs := func(nodes ...*node) {
+		for _, n := range nodes {
+			repeatCommand(t, "snapshot", "--server", n.HTTP)
+		}
+	}
+	cutLogs(g.nodes...)
+	for _, disk := range disks {
+		disk.leave(20 << 20)
+	}
+	leader.waitVerdict("degraded: n1 disk tight, n2 disk tight, n3 disk tight")
+	if status, _, _ := command(t, "status", "--server", leader.HTTP); !strings.Contains(status, "a second copy of its data") {
+		t.Errorf("the status does not say what the disks lack:\n%s", status)
+	}
+
+	off := g.others(leader)[0]
+	off.Kill()
+	for i := range 5 {
+		leader.add("bob", fmt.Sprint(i))
+	}
+	cutLogs(g.others(off)...)
+	off.start()
+	off.wantExit(74)
+	said := off.LastLines(1)
+	if _, err := os.Stat(filepath.Join(off.Data, off.ID, "replica.db")); err != nil {
+		t.Errorf("the node did not keep its replica: %v", err)
+	}
+
+	wantCheckFirst(t, said, "that a node leads")
+	token := wantCommand(t, 0, append(advisedLine(t, said, "token"), "--server", leader.HTTP)...)
+	reset := wantCommand(t, 0, append(withToken(advisedLine(t, said, "reset"), token), "--data", off.Data, "--yes")...)
+	_, oldFolder, named := strings.Cut(strings.TrimSpace(reset), "the old files are in ")
+	if !named || !strings.Contains(said, "Delete the folder with the old files") {
+		t.Fatalf("want the advice to delete a folder that reset names, got %q and %q", said, reset)
+	}
+	must(t, os.RemoveAll(oldFolder))
+	off.start()
+	g.waitReady(off)
+	g.waitVoters(3)
+	g.wantSameHashes(g.nodes...)
+	for _, n := range g.nodes { // before their disks are unmounted
+		n.terminate()
+	}
+}
+
 // eventStream is a node's event stream.
 type eventStream struct {
 	t     *testing.T

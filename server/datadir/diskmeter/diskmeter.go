@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"todod/fsm"
+	"todod/fsm/boltstore"
 	"todod/server/datadir"
 )
 
@@ -19,7 +20,7 @@ const (
 	Low     State = "low"     // less room than the reserve
 	Slow    State = "slow"    // most writes take longer than SlowWrite
 	Stalled State = "stalled" // a write has not returned for 3 seconds
-	Tight   State = "tight"   // it takes no large values or uploads. Only Health.Shown returns it
+	Tight   State = "tight"   // it takes no large values, or no second replica. Only Health.Shown returns it
 )
 
 const (
@@ -48,6 +49,8 @@ type Health struct {
 	Fill Fill `json:"fill,omitempty"`
 	// Spare is how many bytes of free space writes may take before the next report. 0 is no limit.
 	Spare int64 `json:"spare,omitempty"`
+	// Replica is the size of the node's replica in bytes, 0 if unknown. A snapshot needs as much free space beside it.
+	Replica int64 `json:"replica,omitempty"`
 }
 
 // MayLead reports whether a node with such a disk should lead.
@@ -55,7 +58,8 @@ func (h Health) MayLead() bool { return h.State != Low && h.State != Stalled }
 
 // Shown returns the state for operators. Between nodes, a tight disk counts as any other that takes writes.
 func (h Health) Shown() State {
-	if h.Fill == NearlyFull && h.State != Stalled {
+	isTight := h.Fill == NearlyFull || h.Free < h.Replica
+	if isTight && h.State != Low && h.State != Stalled {
 		return Tight
 	}
 	return h.State
@@ -84,7 +88,7 @@ type Meter struct {
 	slow    atomic.Bool  // most writes take longer than SlowWrite
 	recent  recentSyncs
 
-	freePages func() int64 // see CountFreePages
+	replicaSpace func() boltstore.Space // see WatchReplica
 
 	ticksSinceProbe uint64 // ticks since the last probe
 	wasLate         bool   // a write was late before slow was last set
@@ -93,7 +97,8 @@ type Meter struct {
 
 // New returns a Meter that has measured the free space.
 func New(cfg Config) (*Meter, error) {
-	m := &Meter{cfg: cfg, writes: datadir.NewPendingWrites(), freePages: func() int64 { return 0 }}
+	m := &Meter{cfg: cfg, writes: datadir.NewPendingWrites()}
+	m.replicaSpace = func() boltstore.Space { return boltstore.Space{} }
 	free, size, err := cfg.Disk.Room()
 	if err != nil {
 		return nil, err
@@ -222,6 +227,7 @@ func (m *Meter) probe(wroteRecently bool) {
 func (m *Meter) assess(oldest, fresh uint64) Health {
 	h := Health{State: OK, Free: m.free.Load(), Fresh: millis(fresh), Oldest: millis(oldest)}
 	h.Fill, h.Spare = m.Fill(), m.spare()
+	h.Replica = m.replicaSpace().Size
 	switch {
 	case oldest >= StallTicks:
 		h.State = Stalled

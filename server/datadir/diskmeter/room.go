@@ -1,5 +1,7 @@
 package diskmeter
 
+import "todod/fsm/boltstore"
+
 // The reserve is for leader changes, log truncation, flushes of the replica and permanent deletions while other writes are
 // refused. The room of a disk is its free space and the free pages of the replica, which never gives them back.
 
@@ -25,9 +27,9 @@ const (
 // defaultReserve returns 2 % of a disk's size, within the bounds.
 func defaultReserve(size int64) int64 { return min(max(size/50, minReserve), maxReserve) }
 
-// CountFreePages makes the meter count the bytes that freePages returns as room. Call it before any concurrent use.
-func (m *Meter) CountFreePages(freePages func() int64) error {
-	m.freePages = freePages
+// WatchReplica makes the meter report the replica's size, and count its free pages as room. Call it before any concurrent use.
+func (m *Meter) WatchReplica(space func() boltstore.Space) error {
+	m.replicaSpace = space
 	free, err := m.Free()
 	if err != nil {
 		return err
@@ -57,7 +59,7 @@ func (m *Meter) setFree(free int64) {
 // fillAt returns the fill with so much free space, if each limit were higher by margin.
 func (m *Meter) fillAt(free, margin int64) Fill {
 	reserve := m.cfg.Reserve
-	room := free + m.freePages()
+	room := free + m.replicaSpace().Free
 	switch {
 	case reserve < 0:
 		return Roomy

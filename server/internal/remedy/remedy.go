@@ -29,3 +29,16 @@ func ResetStepsAfterDamage(id string) advice.Steps {
 	steps[0] += ", and that a node leads: if none is elected, follow 'todod recover --help' instead"
 	return steps
 }
+
+// ResetStepsForRoom is ResetSteps for a member whose disk cannot hold two replicas. A service manager restarts such a node.
+// Its old folder may be deleted only while the others have a leader, which has every acknowledged write.
+func ResetStepsForRoom(id string) advice.Steps {
+	return advice.Steps{
+		"Check in 'todod status' on a member that a node leads, and that no other machine has this node's ID",
+		"Stop the node here, so that nothing restarts it",
+		TokenStep(id),
+		"Run 'todod reset --join TOKEN' here",
+		"Delete the folder with the old files, which that command names",
+		"Start the node here",
+	}
+}

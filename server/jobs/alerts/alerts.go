@@ -71,7 +71,7 @@ var alertKinds = map[string]Wording{
 		"Check the folder of --backup-dir, or the program of --backup-command. The node tries again by itself.",
 		"backups no longer fail on node NODE"},
 	alertDiskLow: {10 * time.Second, time.Minute, "the disk of node NODE is almost full",
-		"Free some space. Writes stop when a majority of the disks is full.", "the disk of node NODE has room again"},
+		"Free some space. A node needs room for a second copy of its data, and writes stop when a majority of the disks is full.", "the disk of node NODE has room again"},
 	alertCertificate: {0, time.Minute, "a certificate is not renewed",
 		"Browsers and phones refuse a node without a valid one.", "the certificates are in order again"},
 	fsm.AlertNoLeader: {time.Minute, alertTick, "the cluster has no leader",

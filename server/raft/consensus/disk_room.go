@@ -16,8 +16,8 @@ const (
 	reportTicks = 8
 	// storedCopies is how many times a disk may hold the bytes of a command: in the log, as a row, and as a change.
 	storedCopies = 3
-	// maxSmallCommand is the size in bytes above which a command may only use half of the spare room. So a fast writer
-	// of large commands does not hold up people's to-dos.
+	// maxSmallCommand is the size in bytes up to which a command may use the half of the spare room that larger ones cannot
+	// take. So a fast writer of large commands does not hold up people's to-dos.
 	maxSmallCommand = 4 << 10
 )
 
@@ -25,32 +25,53 @@ const (
 //
 // A fast writer could fill a disk between two of its reports. So the leader also counts the bytes that it has admitted lately.
 type clusterRoom struct {
-	fill     atomic.Uint32 // a diskmeter.Fill
-	spare    atomic.Int64  // see diskmeter.Health.Spare; here 0 is no room
-	admitted atomic.Int64  // bytes of all admitted commands
-	reported atomic.Int64  // those of them that the reports include
+	fill         atomic.Uint32 // a diskmeter.Fill
+	spare        atomic.Int64  // see diskmeter.Health.Spare; here 0 is no room
+	small, large admittedBytes
+}
 
-	history [reportTicks]int64 // admitted at each of the last ticks, the oldest first
+// admittedBytes counts the bytes of admitted commands.
+type admittedBytes struct {
+	total    atomic.Int64
+	reported atomic.Int64       // those of them that the reports include
+	history  [reportTicks]int64 // total at each of the last ticks, the oldest first
+}
+
+func (a *admittedBytes) tick() {
+	a.reported.Store(a.history[0])
+	copy(a.history[:], a.history[1:])
+	a.history[reportTicks-1] = a.total.Load()
+}
+
+// unreportedRoom returns the room in bytes that the commands which no report includes may have taken.
+func (a *admittedBytes) unreportedRoom() int64 {
+	return (a.total.Load() - a.reported.Load()) * storedCopies
 }
 
 // tick lets time pass for the admitted bytes. Only the disk watch calls it.
 func (r *clusterRoom) tick() {
-	r.reported.Store(r.history[0])
-	copy(r.history[:], r.history[1:])
-	r.history[reportTicks-1] = r.admitted.Load()
+	r.small.tick()
+	r.large.tick()
 }
 
 // admit counts the bytes of a command. It returns false if the commands that no report includes may have taken the room.
 func (r *clusterRoom) admit(size int) bool {
-	unreported := r.admitted.Load() - r.reported.Load()
 	spare := r.spare.Load()
+	small := r.small.unreportedRoom()
+	large := r.large.unreportedRoom()
 	if size > maxSmallCommand {
-		spare /= 2
+		if small+large > spare/2 {
+			return false
+		}
+		r.large.total.Add(int64(size))
+		return true
 	}
-	if unreported*storedCopies > spare {
+
+	large = min(large, spare/2) // the last large command may have gone far beyond its half
+	if small+large > spare {
 		return false
 	}
-	r.admitted.Add(int64(size))
+	r.small.total.Add(int64(size))
 	return true
 }
 

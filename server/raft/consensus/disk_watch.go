@@ -136,15 +136,22 @@ func (h *peerHealth) needNoProbes() bool {
 	})
 }
 
-// transferLeadership starts a transfer of leadership to the most up-to-date voter whose disk has room, if there is
-// one. One transfer runs at a time, in the background.
+// hasClearlyMoreRoom reports whether a peer's disk is in order, and has half a reserve more free space than this node's.
+// Equal disks fill at the same pace, so a handover among them would only interrupt the writes.
+func (d *diskWatch) hasClearlyMoreRoom(peerDisk diskmeter.Health) bool {
+	return peerDisk.State == diskmeter.OK && peerDisk.Free >= d.Health().Free+d.Reserve()/2
+}
+
+// transferLeadership starts a transfer of leadership to the most up-to-date voter whose disk has clearly more room, if there
+// is one. One transfer runs at a time, in the background.
 func (d *diskWatch) transferLeadership() {
 	g := d.g
 	var successor string
 	var highestApplied uint64
 	for _, v := range voters(g.configuration()) {
 		id := string(v.ID)
-		if p, alive := g.peers.state(id); alive && p.lastPong.Disk.State == diskmeter.OK && p.lastPong.Applied >= highestApplied {
+		p, alive := g.peers.state(id)
+		if alive && d.hasClearlyMoreRoom(p.lastPong.Disk) && p.lastPong.Applied >= highestApplied {
 			successor, highestApplied = id, p.lastPong.Applied
 		}
 	}

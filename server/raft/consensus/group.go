@@ -218,7 +218,7 @@ func (g *Group) openFiles() (err error) {
 	g.crashPoint("replica: open")
 
 	g.shrinkReplica()
-	if err := g.disk.CountFreePages(func() int64 { return g.replica.Space().Free }); err != nil {
+	if err := g.disk.WatchReplica(g.replica.Space); err != nil {
 		return errors.Join(err, g.replica.Abandon())
 	}
 	// A crash during the installation of a snapshot may have left a log that does not continue the replica.
