@@ -46,6 +46,10 @@ func (f *follower) readValues(view *fsm.View, limit int) error {
 	}
 
 	if f.readRev == view.Rev() {
+		buf := f.req.Server.Buffer()
+		defer f.req.Server.Release(buf)
+		buf.Grow(valuePart + valuePart/2)
+		part.put = append(buf.AvailableBuffer(), part.put...)
 		v.loading = f.addNextKeys(view, &part)
 	}
 	part.more = v.loading
@@ -162,14 +166,14 @@ func (f *follower) wantsValue(item *todo.Item, net *netEffect) bool {
 // valueEvent is an api.ValueEvent whose pairs are encoded.
 type valueEvent struct {
 	reset, more bool
-	put         []byte // the field with its open array; nil if it is empty
+	put         []byte // the field with its open array, or empty
 	deleted     []string
 }
 
 // add puts the key and the value of an entry. It returns false if the bytes are no longer kept.
 func (event *valueEvent) add(view *fsm.View, e *todo.Entry) (kept bool) {
-	if event.put == nil {
-		event.put = []byte(`,"put":[`)
+	if len(event.put) == 0 {
+		event.put = append(event.put, `,"put":[`...)
 	}
 	event.put, kept = wire.AppendPair(event.put, view, e)
 	return kept
@@ -189,7 +193,7 @@ func (f *follower) appendValues(rev uint64, event valueEvent) {
 	if event.reset {
 		b = append(b, `,"reset":true`...)
 	}
-	if event.put != nil {
+	if len(event.put) > 0 {
 		b = append(append(b, event.put...), ']')
 	}
 	b = wire.AppendTexts(b, `,"deleted":`, event.deleted)
