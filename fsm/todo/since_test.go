@@ -66,7 +66,7 @@ func TestKeptFieldsAreThoseAfterVersion1(t *testing.T) {
 // Otherwise a command could use a new field while older nodes cannot apply it.
 func TestEveryPartHasAVersion(t *testing.T) {
 	for typ, version1 := range map[reflect.Type]string{
-		reflect.TypeFor[Command]():   "Ops Batch Choice Zone Accounts",
+		reflect.TypeFor[Command]():   "Ops Batch Choice Zone Accounts Names", // the last two are only for Check
 		reflect.TypeFor[Op]():        "Kind List ID Fields If To May Where ListFields IDOf ParentOf At Next Rev",
 		reflect.TypeFor[Fields]():    "Set Title Date Done More",
 		reflect.TypeFor[Next]():      "Date Repeat Shift",
