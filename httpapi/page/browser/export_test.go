@@ -73,6 +73,7 @@ func TestValuesInADuplicateAndAnExport(t *testing.T) {
 	if got := b.eval(`fetch("/v1/lists/app copy/values/db").then(r => r.text())`); got != "main" {
 		t.Errorf("the duplicate has %q under the key, want main", got)
 	}
+	b.waitText("header p", "2 values")
 
 	b.visit("/settings/import")
 	b.saved("Download")

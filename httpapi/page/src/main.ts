@@ -23,7 +23,7 @@ import { toastBar } from "./ui/toast.ts";
 import { selectionBar } from "./screens/selection.ts";
 import { type ScreenSpec, renderKeyed, renderScreen } from "./ui/screen.ts";
 import { sidebar, tabBar } from "./screens/navigation.ts";
-import { lists, listHandlers } from "./data/store.ts";
+import { holdsValues, lists, listHandlers } from "./data/store.ts";
 import { initData, synchronize } from "./data/sync.ts";
 import { todayScreen } from "./screens/today.ts";
 import { upcomingScreen } from "./screens/upcoming.ts";
@@ -50,7 +50,7 @@ function render(): void {
   const main = h("main", { id: "main" });
   const sheet = h("div", { class: "sheet" });
   const panel = openDetails();
-  const screenKey = ({ view, list, query }: Route) => `${view} ${list} ${query.get("by")} ${lists().get(list)?.view === "board"} ${!lists().get(list)?.sections?.length}`;
+  const screenKey = ({ view, list, query }: Route) => `${view} ${list} ${query.get("by")} ${lists().get(list)?.view === "board"} ${!lists().get(list)?.sections?.length} ${holdsValues(list)}`;
   const isOpen = (list: string, id: number) => route().open?.list === list && route().open?.id === id;
   renderKeyed(sheet, computed(() => screenKey(route())), () => screenOnDemand(route()) ?? renderScreen(screenFor(route())));
   effect(() => void document.body.classList.toggle("wide", route().open !== undefined));

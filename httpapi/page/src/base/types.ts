@@ -69,6 +69,7 @@ export interface List {
   title?: string;
   colour?: string;
   archived?: boolean;
+  values?: boolean; // it is a list of values
   sections?: string[];
   view?: "list" | "board";
   tz?: string;

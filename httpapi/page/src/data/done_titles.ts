@@ -81,7 +81,8 @@ function save(justRead = ""): void {
   const todos = merged.filter((e) => changed.has(e.list));
   const parents = new Set(todos.filter((e) => e.parent).map((e) => keyOf(e.list, e.parent ?? 0)));
   const stored = Map.groupBy(todos, (e) => e.done && e.list);
-  const all = [...storedLists().values()].map((list): [string, Memory] => {
+  const todoLists = [...storedLists().values()].filter((list) => !list.values);
+  const all = todoLists.map((list): [string, Memory] => {
     if (!changed.has(list.name)) return [idOf(list), memoryOf(list)];
     const known = new Set(rememberedParents(list.name));
     const done = latestFirst([...(stored.get(list.name) ?? []), ...doneBefore(list.name)])
@@ -115,7 +116,7 @@ export function refreshDoneTitles(name: string, within = 0): void {
   keepDoneTitles();
   const step = async (): Promise<void> => {
     const list = storedLists().get(name);
-    if (!list || !connected() || list.may === "read") return;
+    if (!list || list.values || !connected() || list.may === "read") return;
     const { rev, at, done } = memoryOf(list);
     const hasAny = list.entries > list.open || done.length > 0;
     if (hasAny && rev !== list.rev && Math.abs(Date.now() - at) >= within) await read(list);

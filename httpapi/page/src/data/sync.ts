@@ -17,6 +17,7 @@ import {
   awaitSnapshot,
   canResumeFrom,
   dropEntries,
+  holdsValues,
   initStore,
   isSkipped,
   lastEventId,
@@ -80,6 +81,7 @@ async function insist<T>(read: () => Promise<T>): Promise<T> {
 function newLists(saved: Snapshot): Rest {
   const names = saved.known ?? saved.lists.map((l) => l.name);
   const known = new Set(names.filter((name) => storedLists().has(name)));
+  for (const l of saved.lists) if (l.values && !holdsValues(l.name)) known.delete(l.name); // it was saved without its entries
   setResumedLists(known);
   return () => readNewLists(saved, known);
 }

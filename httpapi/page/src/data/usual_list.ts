@@ -13,10 +13,10 @@ function keptId(): Signal<string> {
   return kept;
 }
 
-/** usualList returns the name of the chosen list. It returns undefined if that list is gone, archived or read-only. */
+/** usualList returns the name of the chosen list. It returns undefined if that list is gone, archived, read-only or one of values. */
 export function usualList(): string | undefined {
   const id = keptId()();
-  return [...lists().values()].find((l) => id && l.id === id && !l.archived && mayWrite(l.name))?.name;
+  return [...lists().values()].find((l) => id && l.id === id && !l.archived && !l.values && mayWrite(l.name))?.name;
 }
 
 /** setUsualList chooses a list. Without a name it ends the choice. */

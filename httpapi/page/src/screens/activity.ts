@@ -8,6 +8,7 @@ import { displayName } from "../data/names.ts";
 import { writersOf } from "../data/people.ts";
 import { problemText } from "../data/problems.ts";
 import { entryPath } from "../data/route.ts";
+import { holdsValues } from "../data/store.ts";
 import { peopleTexts } from "../ui/assignee.ts";
 import { listTitle } from "../ui/row.ts";
 import { sheet } from "../ui/sheet.ts";
@@ -37,7 +38,7 @@ function rows(list: string, changes: Change[]): HTMLElement[] {
 function row(list: string, change: Change, count: number): HTMLElement {
   const unlinked = count > 1 || change.op === "delete" || change.op === "move";
   const title = h("b", { dir: "auto" }, count > 1 ? t.several(count) : change.title);
-  const what = change.op === "move" ? t.moved : changeText(change) || t.changed;
+  const what = change.op === "move" ? t.moved : changeText(change, holdsValues(list)) || t.changed;
   const line = h("span", {}, change.by && h("bdi", {}, displayName(change.by)), change.by && ": ", what);
   const text = unlinked
     ? h("div", {}, title, line)

@@ -5,7 +5,7 @@ import { t } from "../base/messages.ts";
 import { repeatText, unclamped } from "../base/repeat.ts";
 import { type Child, computed, each, effect, h, icon, setProp } from "../base/view.ts";
 import { displayName } from "../data/names.ts";
-import { orderedLists } from "../data/preferences.ts";
+import { todoLists } from "../data/preferences.ts";
 import { typedReminders } from "../data/quick.ts";
 import { lists, mayWrite } from "../data/store.ts";
 import { setUsualList, usualList } from "../data/usual_list.ts";
@@ -159,7 +159,7 @@ function listMenu(draft: Draft): HTMLSelectElement {
     h("option", { value: name }, listTitle(name), isShared(name) && ` (${t.shared})`);
 
   effect(() => {
-    const names = new Set([...orderedLists().flatMap((l) => (mayWrite(l.name) ? l.name : [])), draft.list()]);
+    const names = new Set([...todoLists().flatMap((l) => (mayWrite(l.name) ? l.name : [])), draft.list()]);
     select.replaceChildren(...[...names].map(option));
 
     const { id, archived } = lists().get(draft.list()) ?? {};
@@ -181,7 +181,7 @@ function listChip(draft: Draft): HTMLElement {
   const passed = passedOption(select, () => draft.list());
   const readers = (): string => {
     if (isShared(draft.list()) || hasLink(draft.list())) return t.shared;
-    return orderedLists().some((l) => isShared(l.name)) ? words.onlyYou : "";
+    return todoLists().some((l) => isShared(l.name)) ? words.onlyYou : "";
   };
   return h(
     "span",

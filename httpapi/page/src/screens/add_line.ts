@@ -1,10 +1,11 @@
 // The typed line of the add field as the node reads it. Recognised words are marked, and can be kept as a part of the title.
 
-import { t } from "../base/messages.ts";
 import type { Part, Quick } from "../base/types.ts";
 import { computed, effect, h, signal, untrack } from "../base/view.ts";
 import { parseNewLine } from "../data/quick.ts";
 import { showsCalendar } from "../data/route.ts";
+
+const words = TEXTS("adding");
 
 /** A TypedLine follows an input. Its functions are reactive. */
 export interface TypedLine {
@@ -43,7 +44,7 @@ function showMarks(input: HTMLInputElement, line: TypedLine, keep: (text: string
       event.preventDefault();
       keep(text);
     };
-    return as ? h("mark", { title: t.keepLiteral, onmousedown }, text) : h("span", {}, text);
+    return as ? h("mark", { title: words.keepLiteral, onmousedown }, text) : h("span", {}, text);
   };
   effect(() => marks.replaceChildren(...parts().map(mark)));
   input.after(marks);
@@ -75,7 +76,7 @@ export function typedLine(input: HTMLInputElement, day: () => string | undefined
     asking = true;
     while (text().trim() && !isRead()) {
       const asked = { text: text(), literal: literal(), day: day() };
-      const unread = { entry: { title: asked.text }, parts: [{ text: asked.text }], remarks: [t.offlineDates] };
+      const unread = { entry: { title: asked.text }, parts: [{ text: asked.text }], remarks: [words.offlineDates] };
       const quick = await parseNewLine(asked.text, asked.literal, asked.day, showsCalendar()).catch(() => unread);
       reply.set({ ...asked, quick });
     }

@@ -4,7 +4,7 @@ import { folded } from "../base/words.ts";
 import { people } from "../data/accounts.ts";
 import { displayName } from "../data/names.ts";
 import { peopleOf, writersOf } from "../data/people.ts";
-import { orderedLists } from "../data/preferences.ts";
+import { todoLists } from "../data/preferences.ts";
 import { signedInAs } from "../data/session.ts";
 import { listTitle } from "../ui/row.ts";
 import { isShared, mayWrite } from "../ui/sharing.ts";
@@ -50,7 +50,7 @@ export function outsiderNamed(list: string, atWords: string[]): Outsider | undef
 
   const reads = isShared(list) && peopleOf(list).includes(person);
   const why = (reads ? words.onlyReads : words.doesNotSee)({ name: displayName(person), list: listTitle(list) });
-  const lists = orderedLists()
+  const lists = todoLists()
     .filter(({ name, archived }) => !archived && isShared(name) && mayWrite(name) && writersOf(name)?.includes(person))
     .map(({ name }) => name);
   return { why, lists };

@@ -2,10 +2,11 @@
 
 import { t } from "../base/messages.ts";
 import type { Entry } from "../base/types.ts";
+import { isValue } from "../base/values.ts";
 import { effect, h, icon, onCleanup, setProp } from "../base/view.ts";
 import { rowKey } from "../data/changes.ts";
 import { backgroundPath, closeEntry, openEntry, route } from "../data/route.ts";
-import { keyOf, lists, mayWrite } from "../data/store.ts";
+import { holdsValues, keyOf, lists, mayWrite } from "../data/store.ts";
 import { focusedKey, moveToList, setFields, toggleDone } from "../ui/actions.ts";
 import { conflictPrompts } from "../ui/conflicts.ts";
 import { isPhone } from "../ui/dock.ts";
@@ -18,7 +19,7 @@ import { unsentComment } from "./comment_form.ts";
 import { type Address, watchEntry } from "./details_entry.ts";
 import { facts } from "./details_facts.ts";
 import { detailsMenu } from "./details_menu.ts";
-import { isValue, mayRename } from "./details_notes.ts";
+import { mayRename } from "./details_notes.ts";
 import { parentLink, subtasks } from "./details_subtasks.ts";
 import { thread } from "./details_thread.ts";
 import { type Menu, passedOption, selectField } from "./fact.ts";
@@ -40,11 +41,12 @@ function saveTitle(text: string, from: Entry): unknown {
 /** listChooser names the list of a to-do, and moves it to another. */
 function listChooser(e: () => Entry): HTMLElement {
   const isLocked = (): boolean => !mayWrite(e().list);
+  const fits = (name: string): boolean => isValue(e()) || !holdsValues(name);
+  const isOffered = (name: string): boolean => name === e().list || (mayWrite(name) && fits(name));
   const menu: Menu = {
     label: t.list,
     value: () => e().list,
-    options: () =>
-      [...lists().keys()].filter((name) => name === e().list || mayWrite(name)).map((name) => [name, listTitle(name)]),
+    options: () => [...lists().keys()].filter(isOffered).map((name) => [name, listTitle(name)]),
     choose(to) {
       moveToList([e()], to);
       closeEntry();

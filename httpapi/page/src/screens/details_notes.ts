@@ -1,9 +1,10 @@
 // The notes in the details of a to-do. If its title is its key, they are a value that programs read.
 
-import { withLineEndsOf } from "../base/line_ends.ts";
+import { hasMixedLineEnds, withLineEndsOf } from "../base/line_ends.ts";
 import { language } from "../base/locale.ts";
 import { t } from "../base/messages.ts";
 import type { Entry } from "../base/types.ts";
+import { isValue } from "../base/values.ts";
 import { effect, h, setProp } from "../base/view.ts";
 import { mayWrite } from "../data/store.ts";
 import { setFields } from "../ui/actions.ts";
@@ -13,7 +14,6 @@ import { type Fact, textFact } from "./fact.ts";
 
 const words = TEXTS("details");
 
-export const isValue = (e: Entry): boolean => e.title === e.uid;
 const notesOf = (e: Entry): string => e.notes ?? "";
 
 /** mayRename asks before a value gets another title, because it is edited as ordinary notes from then on. */
@@ -25,7 +25,7 @@ export async function mayRename(e: Entry, title: string): Promise<boolean> {
 function saveNotes(typed: string, from: Entry): void {
   const notes = withLineEndsOf(notesOf(from), typed);
   if (notes === notesOf(from)) return;
-  if (new Blob([notes]).size > 16 << 10) throw words.notesTooLong;
+  if (new Blob([notes]).size > 16 << 10) throw isValue(from) ? words.valueTooLong : words.notesTooLong;
   setFields([from], { notes: notes.replace(/(?![\t\n\r])\p{Cc}/gu, " ") });
 }
 
@@ -68,13 +68,15 @@ export function notesFact(e: () => Entry): HTMLElement {
   });
   effect(() => adaptField(field, isValue(e())));
 
+  const isMixed = (): boolean => isValue(e()) && hasMixedLineEnds(notesOf(e()));
+  const whyLocked = h("p", { class: "skips", hidden: () => !isMixed() }, words.mixedLineEnds);
   const fact: Fact = {
     name: "notes",
     icon: "note",
     chip: t.notes,
     isSet: () => isValue(e()) || notesOf(e()),
-    isLocked: () => !mayWrite(e().list),
+    isLocked: () => !mayWrite(e().list) || isMixed(),
   };
   const caption = h("span", { class: "caption", "aria-hidden": "true" }, () => (isValue(e()) ? words.value : ""));
-  return textFact(fact, field, caption, field, problem, lifetimeNote(e));
+  return textFact(fact, field, caption, field, problem, lifetimeNote(e), whyLocked);
 }

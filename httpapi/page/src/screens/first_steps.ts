@@ -4,7 +4,7 @@ import { t } from "../base/messages.ts";
 import type { List } from "../base/types.ts";
 import { each, effect, h, icon, type Signal, signal } from "../base/view.ts";
 import { displayName } from "../data/names.ts";
-import { orderedLists } from "../data/preferences.ts";
+import { todoLists } from "../data/preferences.ts";
 import { route } from "../data/route.ts";
 import { signedInAs } from "../data/session.ts";
 import { todayCards } from "../ui/dock.ts";
@@ -53,7 +53,7 @@ function welcomeCard(hidden: () => boolean, finish: () => void): HTMLElement {
 const maxShared = 10; // the tab Lists has the rest
 
 function sharedLists(shown: () => boolean): HTMLElement {
-  const shared = (): List[] => (shown() ? orderedLists().filter((l) => l.owner && !l.archived) : []);
+  const shared = (): List[] => (shown() ? todoLists().filter((l) => l.owner && !l.archived) : []);
   const rows = h("ul", { class: "lists" });
   each(
     rows,

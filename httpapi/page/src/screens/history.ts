@@ -4,6 +4,7 @@ import { dayAt, fullDay, reminderText, shortDay, timeOf, timeText, today } from 
 import { t } from "../base/messages.ts";
 import { repeatText } from "../base/repeat.ts";
 import type { Entry } from "../base/types.ts";
+import { isValue } from "../base/values.ts";
 import { effect, h, scope, signal } from "../base/view.ts";
 import { get, Unreachable } from "../data/client.ts";
 import { displayName } from "../data/names.ts";
@@ -45,7 +46,8 @@ function valueText(name: string, value: unknown): string {
   return name === "repeat" ? repeatText({ repeat: String(value) }) : String(value).slice(0, 40);
 }
 
-function fieldText(name: string, values: { from: unknown; to: unknown }): string {
+function fieldText(name: string, values: { from: unknown; to: unknown }, ofValue: boolean): string {
+  if (name === "notes" && ofValue) return labels.bytes;
   const [field, from, to] = [labels[name], valueText(name, values.from), valueText(name, values.to)];
   if (name === "notes" || name === "parent") return field;
   if (name === "repeat_from") return words.set({ field, to: to === "done" ? words.completion : words.dueDate });
@@ -62,7 +64,7 @@ function isImplied(name: string, { time, repeat, bytes }: EntryChange["fields"])
 }
 
 /** changeText describes a change of a to-do. It is empty for fields that the page does not show. */
-export function changeText({ op, action, fields }: EntryChange): string {
+export function changeText({ op, action, fields }: EntryChange, ofValue = false): string {
   if (op === "add") return words.added;
   if (op === "delete") return words.deleted;
   if (op === "restore") return words.restored;
@@ -76,12 +78,12 @@ export function changeText({ op, action, fields }: EntryChange): string {
   if (from || to) return action !== "reopen" && String(to ?? "") > String(from ?? "") ? t.Done : words.reopened;
   return Object.entries(title ? { title, ...others } : others)
     .filter(([name]) => labels[name] && !isImplied(name, fields))
-    .map(([name, values]) => fieldText(name, values))
+    .map(([name, values]) => fieldText(name, values, ofValue))
     .join(", ");
 }
 
-function rows(changes: EntryChange[]): HTMLElement[] {
-  const texts = changes.map(changeText);
+function rows(changes: EntryChange[], ofValue: boolean): HTMLElement[] {
+  const texts = changes.map((change) => changeText(change, ofValue));
   return changes.flatMap(({ time, by }, i) => {
     const isRepeated = texts[i] === t.notes && texts[i - 1] === t.notes && changes[i - 1].by === by; // saved while typed
     if (!texts[i] || isRepeated) return [];
@@ -120,7 +122,7 @@ export function showHistory(e: () => Entry): void {
       rev = connected() ? e().rev : 0;
     });
     const list = h("div", { class: "history", role: "list", tabindex: 0, "aria-label": words.all });
-    effect(() => list.replaceChildren(...rows(changes())));
+    effect(() => list.replaceChildren(...rows(changes(), isValue(e()))));
     const more = h("button", { class: "btn plain", hidden: () => !next(), onclick: () => read(next()) }, words.more);
     return [list, h("p", { class: "pad soft", role: "status" }, () => (connected() ? problem() : words.offline)), more];
   });

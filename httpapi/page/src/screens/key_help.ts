@@ -7,7 +7,7 @@ import { keysReachToDos, screenEntries } from "../ui/actions.ts";
 import { sheet } from "../ui/sheet.ts";
 import { currentToast, toast } from "../ui/toast.ts";
 
-const { deleteInDetails, howToDelete, scrolling, shortcuts, undoOutside, where } = TEXTS("keyHelp");
+const { apiDocs, deleteInDetails, howToDelete, scrolling, shortcuts, undoOutside, where } = TEXTS("keyHelp");
 
 /** explainKey says why a key does nothing. A hint that replaces a message keeps its Undo. */
 export function explainKey(key: string): void {
@@ -21,7 +21,7 @@ export function keyHelp(): void {
   const box = h("input", { type: "checkbox", checked: singleKeys(), onchange: () => setSingleKeys(box.checked) });
   const rows = shortcuts.flatMap(([key, does]) => [h("dt", {}, h("kbd", {}, key)), h("dd", {}, does)]);
   const single = h("label", { class: "check" }, box, ` ${t.singleKeys}`);
-  const docs = h("p", { class: "buttons" }, h("a", { class: "link", href: "/docs", target: "_blank" }, t.apiDocs));
+  const docs = h("p", { class: "buttons" }, h("a", { class: "link", href: "/docs", target: "_blank" }, apiDocs));
   const keys = h("dl", { class: "keys", tabindex: -1 }, ...rows);
   const inDetails = h("p", { class: "soft" }, `${deleteInDetails} ${scrolling}`);
   sheet({ title: t.keys, class: "form" }, h("p", { class: "soft" }, where), keys, inDetails, single, docs);

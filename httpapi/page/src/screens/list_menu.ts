@@ -3,15 +3,24 @@
 import { dueText } from "../base/dates.ts";
 import { t } from "../base/messages.ts";
 import type { Entry } from "../base/types.ts";
+import { isValue } from "../base/values.ts";
 import { type Child, h, icon, scope } from "../base/view.ts";
 import { editList, pending, rememberForUndo } from "../data/changes.ts";
 import { lastTabPath } from "../data/last_tabs.ts";
 import { inOrder, openIn } from "../data/listed.ts";
 import { problemText } from "../data/problems.ts";
 import { listPath, navigate, route } from "../data/route.ts";
-import { lists, mayWrite } from "../data/store.ts";
+import { holdsValues, lists, mayWrite } from "../data/store.ts";
 import { connected } from "../data/stream.ts";
-import { deleteDone, duplicate, nothingDeleted, planDeleteDone, type Stored, untickAll } from "../data/whole_list.ts";
+import {
+  deleteDone,
+  duplicate,
+  markValues,
+  nothingDeleted,
+  planDeleteDone,
+  type Stored,
+  untickAll,
+} from "../data/whole_list.ts";
 import { isOrdered, screenEntries, selecting } from "../ui/actions.ts";
 import { ask } from "../ui/ask.ts";
 import { isPhone } from "../ui/dock.ts";
@@ -114,7 +123,10 @@ export function viewMenu(button: Element, title: string, views: Tab[], more = ()
 export function listMenu(button: Element, list: string, views: Tab[]): void {
   const onNode = (symbol: string, text: string, act: () => Promise<void>): HTMLElement =>
     item(symbol, text, () => act().catch((error) => toast(problemText(error))), true);
-  const writes = mayWrite(list);
+  const values = holdsValues(list);
+  const writes = mayWrite(list) && !values;
+  const mayChangeMark = !isGuest(list) && (values || (openIn(list).length > 0 && openIn(list).every(isValue)));
+  const changeMark = async (): Promise<void> => report(await markValues(list, !values, listTitle(list)));
   viewMenu(button, listTitle(list), views, () => [
     writes && item("section", words.sections, () => editSections(list)),
     isShared(list) && item("clock", words.activity, () => showActivity(list), true),
@@ -123,6 +135,7 @@ export function listMenu(button: Element, list: string, views: Tab[]): void {
     item("note", words.copyText, () => void copyText(list).catch(() => toast(words.notCopied))),
     onNode("addbox", words.duplicate, () => openDuplicate(list)),
     h("hr"),
+    mayChangeMark && onNode("nodes", values ? words.unmarkValues : words.markValues, changeMark),
     !isGuest(list) && archiveItem(list),
     item("knobs", t.editList, () => listDialog(list)),
   ]);

@@ -10,7 +10,7 @@ import { orderedLists, preferences } from "../data/preferences.ts";
 import { signedInAs } from "../data/session.ts";
 import { isPhone } from "../ui/dock.ts";
 import { listDialog } from "../ui/list_dialog.ts";
-import { countIn, countInAll, filterLinks, sharedMark } from "../ui/list_links.ts";
+import { countBeside, countInAll, filterLinks, groupOf, sharedMark } from "../ui/list_links.ts";
 import { noAccountsNote } from "../ui/no_accounts.ts";
 import { listDot, listTitle } from "../ui/row.ts";
 import { foldSummary, type ScreenSpec, scroller } from "../ui/screen.ts";
@@ -43,7 +43,7 @@ export function listRow(list: string): HTMLElement {
     h("small", { class: () => (late() ? "cut late" : "cut") }, h("bdi", {}, summary)),
   );
   const dot = listDot(() => list);
-  const count = h("b", {}, () => countIn(list));
+  const count = countBeside(list);
   return h(
     "li",
     { "data-list": list },
@@ -51,36 +51,37 @@ export function listRow(list: string): HTMLElement {
   );
 }
 
-function listsThatAre(archived: boolean): [node: HTMLElement, count: () => number] {
+function rowsOf(names: () => string[]): HTMLElement {
   const node = h("ul", { class: "lists" });
-  const names = computed(() => orderedLists().flatMap((l) => (Boolean(l.archived) === archived ? l.name : [])));
   each(
     node,
     names,
     (name) => name,
     (name) => ({ node: listRow(name), update() {} }),
   );
-  return [node, () => names().length];
+  return node;
 }
 
 export function listsScreen(): ScreenSpec {
   followLinks();
   const rows = scroller();
-  const [[current], [archived, countArchived]] = [listsThatAre(false), listsThatAre(true)];
+  const archived = computed(() => orderedLists().flatMap((l) => (l.archived ? l.name : [])));
   const mine = h("a", { href: "/mine" }, icon("person"), h("span", {}, mineTitle), h("b", {}, countMine));
   rows.classList.add("all-lists");
   rows.append(
-    current,
+    rowsOf(() => groupOf(false)),
     h("button", { class: "item link", onclick: () => listDialog() }, icon("plus"), t.newList),
     h("h2", { hidden: () => !signedInAs() && preferences().filters.length === 0 }, text.fromAll),
     h("div", { class: "views" }, signedInAs() !== "" && mine, filterLinks()),
     h(
       "details",
-      { class: "more archived", hidden: () => countArchived() === 0 },
-      foldSummary(() => text.archived(countArchived())),
-      archived,
+      { class: "more archived", hidden: () => archived().length === 0 },
+      foldSummary(() => text.archived(archived().length)),
+      rowsOf(archived),
     ),
     h("div", { class: "views" }, h("a", { href: "/trash" }, icon("trash"), h("span", {}, t.Trash))),
+    h("h2", { hidden: () => groupOf(true).length === 0 }, t.Values),
+    rowsOf(() => groupOf(true)),
     noAccountsNote(),
   );
   return {

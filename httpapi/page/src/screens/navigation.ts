@@ -14,7 +14,7 @@ import { avatar } from "../ui/avatar.ts";
 import { nodesDown } from "../ui/cluster.ts";
 import { isPhone } from "../ui/dock.ts";
 import { listDialog } from "../ui/list_dialog.ts";
-import { countInAll, filterLinks, listLinks } from "../ui/list_links.ts";
+import { countInAll, filterLinks, groupOf, listLinks } from "../ui/list_links.ts";
 import { noAccountsNote } from "../ui/no_accounts.ts";
 import { renderKeyed } from "../ui/screen.ts";
 import { countMine, mineTitle } from "./mine.ts";
@@ -59,9 +59,11 @@ function sidebarItems(): HTMLElement[] {
     h("a", { class: "find", href: "/search" }, icon("find"), h("span", {}, t.Search), h("kbd", {}, "/")),
     views,
     h("h2", {}, t.Lists, newList),
-    listLinks(),
+    listLinks(false),
     h("h2", { hidden: () => preferences().filters.length === 0 }, t.Filters),
     filterLinks(),
+    h("h2", { hidden: () => groupOf(true).length === 0 }, t.Values),
+    listLinks(true),
     noAccountsNote(),
     settingsLink(),
   ];

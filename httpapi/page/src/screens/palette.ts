@@ -5,7 +5,7 @@ import { listDialog } from "../ui/list_dialog.ts";
 import { actionTargets, deleteEntries, isSelecting, keysReachToDos, moveToList, screenEntries, titleOrCount, toggleDone } from "../ui/actions.ts";
 import { editEntries, editList, findEntry } from "../data/changes.ts";
 import { matching } from "../data/commands.ts";
-import { orderedLists } from "../data/preferences.ts";
+import { orderedLists, todoLists } from "../data/preferences.ts";
 import { lastTabPath } from "../data/last_tabs.ts";
 import { navigate, route } from "../data/route.ts";
 import { listTitle } from "../ui/row.ts";
@@ -84,7 +84,7 @@ export function commandDialog(label: string, commands: Command[], other?: (text:
   draw();
 }
 
-const listCommands = (run: (name: string) => void): Command[] => orderedLists().map(({ name }) => ({ text: listTitle(name), run: () => run(name) }));
+const listCommands = (run: (name: string) => void, all = orderedLists()): Command[] => all.map(({ name }) => ({ text: listTitle(name), run: () => run(name) }));
 
 /** chooseList moves to-dos to another list. They get new ids there, so open details move on as after a delete. */
 export function chooseList(todos: Entry[]): void {
@@ -105,7 +105,7 @@ export function chooseList(todos: Entry[]): void {
     };
     return { text: `${t.newList}: ${text}`, run };
   };
-  commandDialog(texts.setList, listCommands(move), newList);
+  commandDialog(texts.setList, listCommands(move, todoLists()), newList);
 }
 
 export const chooseAssignee = (todos: Entry[]) => void import("./selection_actions.ts").then((m) => m.chooseAssignee(todos), toast);

@@ -1,7 +1,7 @@
 // The screen that connects a phone: to this page, or to an app that speaks CalDAV.
 
 import { type Child, h, type Signal, signal } from "../base/view.ts";
-import { orderedLists } from "../data/preferences.ts";
+import { todoLists } from "../data/preferences.ts";
 import { requestWithCookie, signedInAs } from "../data/session.ts";
 import { clusterURL, ownAuthority, readCluster } from "../ui/cluster.ts";
 import { renderKeyed, type ScreenSpec } from "../ui/screen.ts";
@@ -61,7 +61,7 @@ function appSection(): HTMLElement {
     token.set(made.token);
     void credentials.reload();
   };
-  const choice = listChoice(t.tokenLists, () => orderedLists().flatMap((l) => (l.archived ? [] : l.name)));
+  const choice = listChoice(t.tokenLists, () => todoLists().flatMap((l) => (l.archived ? [] : l.name)));
   const form = requestForm(t.createToken, create, name, choice, h("label", { class: "check" }, readOnly, onlyReads));
   return section(t.app, h("p", {}, t.appHelp), davSettings(token), form, credentials.list("tokens"));
 }

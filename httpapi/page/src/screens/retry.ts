@@ -1,14 +1,16 @@
 // Queues a blocked change again. It first looks for the change's to-dos, which may be gone, or have lost their ids in a restore.
 
 import type { Entry, Problem } from "../base/types.ts";
+import { isValue } from "../base/values.ts";
 import { blockedChanges, dequeue, enqueue, predatesRestore } from "../data/changes.ts";
 import { newKey, request } from "../data/client.ts";
 import { dropped, setDropped } from "../data/dropped.ts";
 import { getUpTo } from "../data/pages.ts";
 import { problemText } from "../data/problems.ts";
 import { type Change, type Edit, followed, keyOf, references, uidOf } from "../data/queue.ts";
-import { storedEntry, storedLists } from "../data/store.ts";
+import { holdsValues, putEntry, storedEntry, storedLists } from "../data/store.ts";
 import { isTick } from "../data/ticks.ts";
+import { valuesQuery } from "../ui/values_button.ts";
 
 const words = TEXTS("details");
 
@@ -51,7 +53,8 @@ function addresses(c: Change): [list: string, id: number][] {
 /** findGone returns the keys of the to-dos of a change that the cluster has lost. */
 async function findGone(c: Change): Promise<Set<string>> {
   const needsTrash = c.kind === "lost" || c.edits?.some(({ op }) => op === "restore");
-  const trash = needsTrash ? (await getUpTo<"trash", Entry>(maxTrash, "trash", "/v1/trash")).trash : [];
+  const query = valuesQuery(addresses(c).some(([list]) => holdsValues(list)));
+  const trash = needsTrash ? (await getUpTo<"trash", Entry>(maxTrash, "trash", "/v1/trash", query)).trash : [];
   const checksIdentity = mayNameOthers(c);
   const gone = new Set<string>();
   for (const [list, id] of addresses(c)) {
@@ -137,9 +140,21 @@ function withoutRefusedParent(c: Change): Change {
   return c.typed && isRefused ? { ...c, typed: { ...c.typed, parent: undefined } } : c;
 }
 
+/** wouldReplaceBytes reports whether the text of a clash is for a value that has become binary or large. Its prompt then says so. */
+async function wouldReplaceBytes({ kind, edits: [edit] = [] }: Change): Promise<boolean> {
+  if (kind !== "clash" || edit?.set?.notes === undefined) return false;
+  const known = storedEntry(edit.list, edit.id);
+  if (known && !isValue(known)) return false;
+
+  const current = await readEntry(edit.list, edit.id);
+  if (current) putEntry(current);
+  return Boolean(current?.bytes);
+}
+
 /** retry queues a blocked change again, unless it is no longer blocked by then. It throws as get does. */
 export async function retry(blocked: Change): Promise<void> {
   const c = withoutRefusedParent(followed(blocked, storedLists()));
+  if (await wouldReplaceBytes(c)) return;
   const gone = c.kind === "lost" || mayNameOthers(c) ? await findGone(c) : new Set<string>();
   if (!blockedChanges().includes(blocked)) return;
   queueAgain(c, gone);

@@ -7,7 +7,7 @@ import type { Entry } from "../base/types.ts";
 import { computed, h, icon, signal } from "../base/view.ts";
 import { findEntry } from "../data/changes.ts";
 import { route } from "../data/route.ts";
-import { mayWrite } from "../data/store.ts";
+import { holdsValues, mayWrite } from "../data/store.ts";
 import { setFields } from "../ui/actions.ts";
 import { rowEntries } from "../ui/row.ts";
 import { pickWhen } from "./when_picker.ts";
@@ -18,7 +18,7 @@ export function offerRowButtons(main: HTMLElement): void {
   const movable = computed(() => {
     const shown = hovered();
     const e = shown && findEntry(shown.list, shown.id);
-    return e && !e.done && mayWrite(e.list) ? e : undefined;
+    return e && !e.done && mayWrite(e.list) && !holdsValues(e.list) ? e : undefined;
   });
   const button = (symbol: string, label: string, fits: (e: Entry) => boolean, act: (e: Entry) => void): HTMLElement => {
     const hidden = (e = movable()): boolean => !e || !fits(e);

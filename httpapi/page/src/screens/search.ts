@@ -10,13 +10,14 @@ import { navigate, route } from "../data/route.ts";
 import { focusRow, rowList } from "../ui/row.ts";
 import { toast } from "../ui/toast.ts";
 import { type ScreenSpec, scroller } from "../ui/screen.ts";
-import { hasGaps, putEntry, storedEntries } from "../data/store.ts";
+import { hasGaps, holdsValues, putEntry, storedEntries } from "../data/store.ts";
 import { getUpTo } from "../data/pages.ts";
 import { filterOf } from "../data/filter_words.ts";
 import { problemText } from "../data/problems.ts";
 import { t } from "../base/messages.ts";
 import { matchOf, spaced, wordsOf } from "../base/words.ts";
 import { commentCount } from "../ui/row_texts.ts";
+import { valuesButton, valuesQuery } from "../ui/values_button.ts";
 import type { Entry } from "../base/types.ts";
 
 const maxHits = 50; // of the loaded to-dos, and of the node
@@ -99,8 +100,9 @@ export function searchScreen(text: string): ScreenSpec {
   const rows = scroller();
   const typed = signal(text.trim());
   const excerpts = commentExcerpts();
+  const withValues = signal(false);
   const { found, search } = debouncedSearch(150, async (q, signal) => {
-    const result = await get<SearchResult>("/v1/search", { q, limit: String(maxHits) }, { signal, timeout: 2000 }).catch((): SearchResult => ({ entries: [] }));
+    const result = await get<SearchResult>("/v1/search", { q, limit: String(maxHits), ...valuesQuery(withValues()) }, { signal, timeout: 2000 }).catch((): SearchResult => ({ entries: [] }));
     signal.throwIfAborted();
     excerpts.read(result.entries, q, signal);
     return result;
@@ -108,7 +110,7 @@ export function searchScreen(text: string): ScreenSpec {
   const [form, input] = searchField(t.Search, t.Search, text, "find");
   form.append(h("div", { class: "preview", hidden: () => typed() !== "" }, h("span", {}, t.searchHint)));
   const shown = new Map<string, Entry>(); // for the typed text, in the order of arrival, so that no row moves
-  const local = computed(() => searchLocally(typed()));
+  const local = computed(() => searchLocally(typed()).filter((e) => withValues() || !holdsValues(e.list)));
   const order = computed(() => {
     for (const e of local().slice(0, maxHits)) shown.set(rowKey(e), e);
     for (const e of found()?.entries ?? []) if (!shown.has(rowKey(e))) shown.set(rowKey(e), e); // it may have moved since
@@ -117,7 +119,7 @@ export function searchScreen(text: string): ScreenSpec {
   const onlyNear = signal(false); // the note would move rows that are there already
   const addButton = h("button", { class: "link", onclick: () => (quickAdd({ list: defaultList(), text: input.value, literal: [], shown: { title: input.value } }), navigate("/")) }, () => t.addInstead(typed()));
   const none = h("div", { class: "empty", hidden: () => !typed() || order().length > 0 }, h("p", {}, () => (found() ? t.noMatch : t.searching)), addButton);
-  rows.append(h("p", { class: "empty", hidden: () => !found()?.near || !onlyNear() }, t.nearMatches), rowList(computed(() => order().map((e) => ({ e, withList: true, excerpt: excerpts.of }))), rows), none);
+  rows.append(h("p", { class: "empty", hidden: () => !found()?.near || !onlyNear() }, t.nearMatches), rowList(computed(() => order().map((e) => ({ e, withList: true, excerpt: excerpts.of }))), rows), none, valuesButton(withValues, typed));
   const ask = (immediately: boolean) => {
     onlyNear.set(local().length === 0);
     search(typed(), immediately);
@@ -136,6 +138,7 @@ export function searchScreen(text: string): ScreenSpec {
     if (order()[0]) focusRow(order()[0]);
   });
   ask(true);
+  effect(() => withValues() && search(untrack(typed), true));
   // Only the node finds the to-dos in a gap. It is asked again after an outage, and after a reload has dropped its hits.
   effect(() => {
     if (!hasGaps() || outage()) return;
@@ -154,15 +157,17 @@ export function filterScreen(): ScreenSpec {
   const rows = scroller();
   const text = () => route().query.get("f") ?? "";
   const trimmed = () => filterOf(text().trim());
-  const { found, errorText, search } = debouncedSearch(150, (filter, signal) => getUpTo<"entries", Entry>(500, "entries", "/v1/entries", { filter, tz: zone, sort: "due,order" }, { signal, timeout: 3000 }));
+  const withValues = signal(false);
+  const { found, errorText, search } = debouncedSearch(150, (filter, signal) => getUpTo<"entries", Entry>(500, "entries", "/v1/entries", { filter, tz: zone, sort: "due,order", ...valuesQuery(withValues()) }, { signal, timeout: 3000 }));
   const saveButton = h("button", { type: "button", class: "link", hidden: () => !trimmed() || errorText() !== "", onclick: () => import("./saved_filters.ts").then((m) => m.toggleSavedFilter(trimmed()), toast) }, () => (savedName(trimmed()) ? t.dropFilter : t.saveFilter));
   const [form, input] = searchField(t.filter, t.filterHint, text, "filter", [saveButton]);
   form.append(h("div", { class: "preview", role: "status" }, h("span", { class: () => (errorText() ? "late" : "") }, () => errorText() || (trimmed() === text().trim() ? t.filterHelp : t.readAs(trimmed())))));
   const order = computed(() => (found()?.entries ?? []).map((e) => findEntry(e.list, e.id)).filter((e) => e !== undefined));
-  rows.append(rowList(computed(() => order().map((e) => ({ e, withList: true }))), rows), h("p", { class: "empty", hidden: () => found() === undefined || order().length > 0 }, t.noFilterMatch));
+  rows.append(rowList(computed(() => order().map((e) => ({ e, withList: true }))), rows), h("p", { class: "empty", hidden: () => found() === undefined || order().length > 0 }, t.noFilterMatch), valuesButton(withValues, found));
   input.addEventListener("input", () => navigate("/filter?f=" + encodeURIComponent(input.value), { replace: true }));
   effect(() => {
     storedEntries(); // run the filter again after every change
+    withValues();
     search(trimmed());
   });
   if (!trimmed()) queueMicrotask(() => input.focus()); // a phone's keyboard would cover the results of a saved filter

@@ -10,6 +10,7 @@ import { doneRows, withDoneRow } from "../data/holds.ts";
 import { beforeTick, byDay, byTime, completedOn, dueByToday } from "../data/listed.ts";
 import { accountNumber, namesText } from "../data/names.ts";
 import { assigneeOf, isMineOrNobodys } from "../data/people.ts";
+import { todoLists } from "../data/preferences.ts";
 import { signedInAs } from "../data/session.ts";
 import { lacksPlanned, lastEventId, lists, mayWrite } from "../data/store.ts";
 import { addField } from "../ui/add_field.ts";
@@ -42,7 +43,7 @@ function allDone(hasDone: () => boolean): HTMLElement {
     () => `${text.tomorrowHas(tomorrow())} `,
     h("a", { class: "link", href: "/upcoming" }, text.seeTomorrow),
   );
-  const isNew = (): boolean => lists().size === 0;
+  const isNew = (): boolean => todoLists().length === 0;
   const mark = h("img", { src: () => isNew() && "/icon.svg", alt: "" });
   return h(
     "div",

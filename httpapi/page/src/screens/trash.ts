@@ -10,6 +10,7 @@ import { type ScreenSpec, emptyState, scroller } from "../ui/screen.ts";
 import { keyOf, lists, mayWrite, pendingListDeletions, storedEntries } from "../data/store.ts";
 import { toast } from "../ui/toast.ts";
 import { deletedListRows, goneRow } from "./trash_rows.ts";
+import { valuesButton, valuesQuery } from "../ui/values_button.ts";
 import "./trash.css";
 import { t } from "../base/messages.ts";
 import type { Entry, List } from "../base/types.ts";
@@ -32,6 +33,7 @@ export function screen(): ScreenSpec {
   const deleted = signal<List[]>([]);
   const days = signal(0); // until a node has answered
   const hasOlder = signal(false);
+  const withValues = signal(false);
   let wantedRows = rowsAtOnce;
   let [loads, shownLoad] = [0, 0];
   let shownRowsLoad = 0;
@@ -41,7 +43,7 @@ export function screen(): ScreenSpec {
     if (!page || number < shownLoad) return; // a later load has overtaken this one
     shownLoad = number;
     deleted.set(page.lists); // the node puts the newest of a name first
-    const all = await getUpTo<"trash", Trashed>(wantedRows, "trash", "/v1/trash").catch(() => undefined);
+    const all = await getUpTo<"trash", Trashed>(wantedRows, "trash", "/v1/trash", valuesQuery(withValues())).catch(() => undefined);
     if (!all || number < shownRowsLoad) return;
     shownRowsLoad = number;
     days.set((all as { keep_days?: number }).keep_days ?? days());
@@ -57,6 +59,7 @@ export function screen(): ScreenSpec {
     storedEntries();
     outage();
     lists();
+    withValues();
     clearTimeout(timer);
     timer = window.setTimeout(load, 50);
   });
@@ -66,13 +69,14 @@ export function screen(): ScreenSpec {
     const node = goneRow(e.title, e.deleted, restoreButton, h("span", {}, listDot(() => e.list), h("bdi", {}, listTitle(e.list))), commentCount(e) > 0 && h("span", {}, t.comments(commentCount(e))));
     return { node, update() {} };
   });
-  const empty = () => import("./empty_trash.ts").then((m) => m.emptyTrash(load)).catch((error) => toast(String(error)));
+  const empty = () => import("./empty_trash.ts").then((m) => m.emptyTrash(load, withValues())).catch((error) => toast(String(error)));
   rows.append(h("p", { class: "more trash-tools", hidden: () => deleted().length === 0 && !trash()?.length }, h("button", { class: "link", onclick: empty }, text.empty)));
   const shownLists = (): List[] => [...pendingListDeletions(), ...deleted()];
   rows.append(deletedListRows(shownLists), list, emptyState(() => shownLists().length > 0 || !trash() || shown().length > 0 || hasOlder(), () => text.none));
   const isOffline = (): boolean => outage() === "offline";
   const older = h("button", { class: "link", onclick: loadOlder }, text.older);
   rows.append(h("p", { class: "trash-older", hidden: () => !hasOlder() || isOffline() }, older));
+  rows.append(valuesButton(withValues, trash));
   const hasAll = (): boolean => trash() !== undefined && !hasOlder();
   rows.append(emptyState(() => hasAll() || !isOffline(), () => queueTexts.trashOffline));
   return { title: () => t.Trash, note: () => (days() ? text.kept(days()) : ""), back: "/lists", rows, order: () => [] };

@@ -8,7 +8,8 @@ import { dayAt, dayText, due, today } from "../base/dates.ts";
 import { listTitle } from "./list_names.ts";
 import { isShared } from "./sharing.ts";
 import { toast } from "./toast.ts";
-import { keyOf, storedEntry } from "../data/store.ts";
+import { holdsValues, keyOf, storedEntry } from "../data/store.ts";
+import { isValue } from "../base/values.ts";
 import { displayName } from "../data/names.ts";
 import { same } from "../base/merge.ts";
 import { t } from "../base/messages.ts";
@@ -108,10 +109,13 @@ async function askAndComplete(open: Entry[]): Promise<void> {
   complete(meant);
 }
 
+/** hasNoBox reports whether an entry is in a list of values, where a tick means nothing. An old tick can still be taken back. */
+export const hasNoBox = (e: Entry): boolean => holdsValues(e.list) && !e.done;
+
 /** toggleDone completes to-dos or, if all are done, opens them again. A tick that did more than set "done" is undone instead. */
 export function toggleDone(rows: Shown[]): void {
   for (const e of rows) if (e.copy === "past") takeBack(e);
-  const todos = rows.map(withHold).filter((e) => e.copy !== "past" && !isTheirTick(e));
+  const todos = rows.map(withHold).filter((e) => e.copy !== "past" && !isTheirTick(e) && !hasNoBox(e));
   const open = todos.filter((e) => !e.done);
   if (open.some(isDoneForToday)) return void askAndComplete(open).catch(toast);
   if (open.length) return complete(open);
@@ -152,7 +156,8 @@ export function fieldsText(todos: Entry[], fields: Fields): string {
   if (moves) return t.dueNow({ what, when: dayText(due({ ...todos[0], due: undefined, ...fields }).day) });
   const names = Object.keys(t.changedField) as (keyof typeof t.changedField)[];
   const name = names.find((one) => one in fields && todos.some((e) => !same(e[one], fields[one])));
-  return name ? t.changedField[name](what) : t.changed(what);
+  const isNamed = name && !(name === "notes" && isValue(todos[0]));
+  return isNamed ? t.changedField[name](what) : t.changed(what);
 }
 
 export function setFields(rows: Entry[], fields: Fields): void {

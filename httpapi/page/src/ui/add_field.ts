@@ -5,7 +5,7 @@ import type { Entry } from "../base/types.ts";
 import { flush, h, icon, onCleanup, type Signal } from "../base/view.ts";
 import { quickAdd } from "../data/changes.ts";
 import { keepTyped, listDraftKey } from "../data/drafts.ts";
-import { orderedLists } from "../data/preferences.ts";
+import { orderedLists, todoLists } from "../data/preferences.ts";
 import { showsCalendar } from "../data/route.ts";
 import { usualList } from "../data/usual_list.ts";
 import { isPhone } from "./dock.ts";
@@ -43,7 +43,7 @@ export function defaultList(): string {
   const taken = orderedLists().flatMap((l) => [l.name.replace(/.*\//, "").toLowerCase(), l.title?.toLowerCase()]);
   let unused = "home";
   for (let n = 1; taken.includes(unused.toLowerCase()); n++) unused = t.privateList + (n > 1 ? ` ${n}` : "");
-  return usualList() ?? orderedLists().find((l) => !l.archived && !isShared(l.name))?.name ?? unused;
+  return usualList() ?? todoLists().find((l) => !l.archived && !isShared(l.name))?.name ?? unused;
 }
 
 /** addField returns the form. */

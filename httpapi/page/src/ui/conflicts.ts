@@ -3,16 +3,19 @@
 import { dueText, reminderText } from "../base/dates.ts";
 import { t } from "../base/messages.ts";
 import { repeatText } from "../base/repeat.ts";
-import type { Fields } from "../base/types.ts";
+import type { Entry, Fields } from "../base/types.ts";
+import { isValue } from "../base/values.ts";
 import { type Child, effect, h } from "../base/view.ts";
 import { changedBy } from "../data/changed_by.ts";
 import { blockedChanges, type Change, dequeue, findEntry, outcomeHandlers } from "../data/changes.ts";
+import { get } from "../data/client.ts";
 import { dropped, loadDropped, setDropped } from "../data/dropped.ts";
 import { displayName } from "../data/names.ts";
 import { problemText } from "../data/problems.ts";
 import type { Edit } from "../data/queue.ts";
 import { entryPath } from "../data/route.ts";
 import { signedInAs } from "../data/session.ts";
+import { holdsValues, putEntry } from "../data/store.ts";
 import { fieldLabels } from "./field_labels.ts";
 import { listTitle } from "./row.ts";
 import "./conflicts.css";
@@ -52,6 +55,8 @@ function prompt(c: Change, title: string, no: string, yes: string, ...lines: Chi
 function clashPrompt(c: Change, edit: Edit): HTMLElement {
   const { list, id, set = {} } = edit;
   const current = findEntry(list, id);
+  if (!current && holdsValues(list))
+    get<Entry>(`/v1/lists/${encodeURIComponent(list)}/entries/${id}`).then(putEntry, () => {});
   const names = Object.keys(set).filter((name) => fieldLabels[name] && !(name === "time" && "date" in set));
   const values = (name: string): [string, string] => [
     fieldText(name, current ?? {}),
@@ -61,12 +66,15 @@ function clashPrompt(c: Change, edit: Edit): HTMLElement {
     const by = changedBy(c, name);
     const [theirs, mine] = values(name).map((value) => value || t.noValue);
     const who = !by ? t.somebodyElse : by === signedInAs() ? t.yourOtherDevice : displayName(by);
-    return line(t.conflictText({ by: who, field: fieldLabels[name], theirs, mine }));
+    const field = name === "notes" && current && isValue(current) ? t.value : fieldLabels[name];
+    return line(t.conflictText({ by: who, field, theirs, mine }));
   };
   const isShort = names.length === 1 && names[0] !== "notes" && names[0] !== "title";
   const [theirs, mine] = isShort ? values(names[0]).map((text) => text || t.none) : [t.theirText, t.myText];
   const link = h("a", { class: "link", href: entryPath(list, id), "data-entry": "yes" }, current?.title ?? c.says);
   const about = line(link, ` · ${listTitle(list)}`);
+  if (current?.bytes && "notes" in set)
+    return prompt(c, t.conflict, t.discard, "", about, line(TEXTS("conflicts").binary), typedText(c));
   return prompt(c, t.conflict, t.keepTheirs(theirs), t.useMine(mine), about, ...names.map(sentence));
 }
 

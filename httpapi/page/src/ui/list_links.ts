@@ -8,10 +8,10 @@ import { lastTabPath } from "../data/last_tabs.ts";
 import { countOpen, openIn } from "../data/listed.ts";
 import { namesText } from "../data/names.ts";
 import { peopleOf } from "../data/people.ts";
-import { moveList, orderedLists, preferences } from "../data/preferences.ts";
+import { hasValueLists, moveList, orderedLists, preferences, todoLists } from "../data/preferences.ts";
 import { route } from "../data/route.ts";
 import { signedInAs } from "../data/session.ts";
-import { fullyLoaded, hasAllOf, hasGaps, lists, storedEntries } from "../data/store.ts";
+import { fullyLoaded, hasAllOf, hasGaps, holdsValues, lists, storedEntries } from "../data/store.ts";
 import { copiedLists } from "../data/sync.ts";
 import { avatars } from "./avatar.ts";
 import { listDot, listTitle } from "./row.ts";
@@ -27,9 +27,16 @@ export function countIn(list: string): number {
   return hasAll ? loaded : Math.max(loaded, lists().get(list)?.open ?? 0);
 }
 
-/** countInAll returns how many open to-dos all lists have, including those above the limit of rows. */
+/** countInAll returns how many open to-dos all lists have, including those above the limit of rows. Values do not count. */
 export const countInAll = (): number =>
-  hasGaps() ? [...lists().keys()].reduce((sum, list) => sum + countIn(list), 0) : countOpen();
+  hasGaps() || hasValueLists() ? todoLists().reduce((sum, { name }) => sum + countIn(name), 0) : countOpen();
+
+/** countBeside returns the count in the link to a list. The page does not follow how many values a list has. */
+export const countBeside = (list: string): HTMLElement => h("b", {}, () => (holdsValues(list) ? "" : countIn(list)));
+
+/** groupOf returns the names of the lists that are not archived: those of values, or the others. */
+export const groupOf = (values: boolean): string[] =>
+  orderedLists().flatMap((l) => (!l.archived && Boolean(l.values) === values ? l.name : []));
 
 /** sharedMark returns the avatars of the others who see a list. It is hidden for a private list. */
 export function sharedMark(list: string): HTMLElement {
@@ -69,19 +76,19 @@ function listLink(list: string): HTMLElement {
     listDot(() => list),
     h("span", { dir: "auto" }, () => listTitle(list)),
     sharedMark(list),
-    h("b", {}, () => countIn(list)),
+    countBeside(list),
   );
   const node = h("li", {}, link);
   makeDraggable(node, list);
   return node;
 }
 
-/** listLinks returns a link to each list that is not archived. */
-export function listLinks(): HTMLElement {
+/** listLinks returns a link to each list of a group. */
+export function listLinks(values: boolean): HTMLElement {
   const links = h("ul", { class: "lists" });
   each(
     links,
-    () => orderedLists().flatMap((l) => (l.archived ? [] : l.name)),
+    () => groupOf(values),
     (name) => name,
     (name) => ({ node: listLink(name), update() {} }),
   );
