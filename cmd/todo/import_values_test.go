@@ -202,6 +202,7 @@ func TestImportNamesOtherFormsOfValues(t *testing.T) {
 		h.script("get app --prefix '' -o csv"):    "CSV",
 		h.script("get app --prefix '' -o ndjson"): "ndjson",
 
+		`{"list":"app","rev":NaN,"values":[]}`:                            "not valid JSON",
 		`[{"key":"a","value":"MQ=="}]`:                                    "text or base64",
 		`{"values":[{"key":"a","flags":0,"value":"MQ=="}]}`:               "unchanged output of 'consul kv export'",
 		`[{"LockIndex":0,"Key":"a","Flags":0,"Value":"MQ=="}]`:            "consul kv export",

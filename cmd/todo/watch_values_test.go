@@ -115,7 +115,7 @@ func TestValuesAtANodeWithoutTheStream(t *testing.T) {
 		}
 		node.ServeHTTP(w, r)
 	})
-	old.want("get app --prefix db/", nil, 1, "upgrade todod on every node first")
-	old.want("watch app --values", nil, 1, "upgrade todod on every node first")
+	old.want("get app --prefix db/", nil, 4, "upgrade the nodes")
+	old.want("watch app --values", nil, 4, "upgrade the nodes")
 	old.want("get ap --prefix db/", nil, 3, "!upgrade")
 }

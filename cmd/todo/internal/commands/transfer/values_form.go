@@ -54,7 +54,10 @@ func recogniseValues(text *bufio.Reader) *valuesForm {
 		return nil
 	}
 
-	names := leadingNames(in)
+	names, err := leadingNames(in)
+	if err != nil { // the reader of to-dos would blame the format
+		return &valuesForm{refusal: "the file is not valid JSON: " + err.Error()}
+	}
 	has := func(name string) bool { return slices.Contains(names, name) }
 	isPair := has("key") && (has("value") || has("bytes"))
 	switch {
@@ -87,7 +90,7 @@ var namesOfValueFiles = []string{
 
 // leadingNames returns the names of an object that in has opened, up to the array of all values. It returns nil at a name
 // that no file of values has, so it reads little of a file of to-dos.
-func leadingNames(in *json.Decoder) (names []string) {
+func leadingNames(in *json.Decoder) (names []string, err error) {
 	for in.More() {
 		token, _ := in.Token()
 		name, _ := token.(string)
@@ -95,9 +98,12 @@ func leadingNames(in *json.Decoder) (names []string) {
 		if name == "values" || name == "kvs" {
 			break
 		}
-		if !slices.Contains(namesOfValueFiles, name) || in.Decode(new(json.RawMessage)) != nil {
-			return nil
+		if !slices.Contains(namesOfValueFiles, name) {
+			return nil, nil
+		}
+		if err := in.Decode(new(json.RawMessage)); err != nil {
+			return nil, err
 		}
 	}
-	return names
+	return names, nil
 }

@@ -38,7 +38,7 @@ func getPrefix(
 		_, _, err = c.List(ctx, list, opt)
 	}
 	if err != nil {
-		return explainStream(ctx, a, c, list, err)
+		return withSharedListAdvice(ctx, a, c, list, err)
 	}
 
 	out := listing{List: info.Name, Rev: info.Rev, Position: all.ID, Values: []api.Value{}}

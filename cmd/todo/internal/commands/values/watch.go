@@ -8,7 +8,6 @@ import (
 	"io"
 	"maps"
 	"slices"
-	"strings"
 	"unicode/utf8"
 
 	"github.com/spf13/cobra"
@@ -27,7 +26,7 @@ func Watch(
 	printed := 0
 	for change, err := range c.WatchValues(ctx, list, watched) {
 		if err != nil {
-			return explainStream(ctx, a, c, list, err)
+			return withSharedListAdvice(ctx, a, c, list, err)
 		}
 		if change.Reset && len(change.Put) == 0 {
 			hintAtMissingList(ctx, a, c, cmd, list)
@@ -46,16 +45,6 @@ func Watch(
 		}
 	}
 	return nil
-}
-
-// explainStream explains why the stream of values was refused. A node that lacks the route answers 404, but the exit code
-// of that would tell a script that its keys are missing.
-func explainStream(ctx context.Context, a *app.App, c *api.Client, list string, err error) error {
-	const unknownPath = "there is nothing under this path" // such a node gives no other sign
-	if refusal := api.AsError(err); refusal != nil && strings.HasPrefix(refusal.Detail, unknownPath) {
-		return fmt.Errorf("the node %s is too old for this command: upgrade todod on every node first", refusal.Addr)
-	}
-	return withSharedListAdvice(ctx, a, c, list, err)
 }
 
 // hintAtMissingList says so if a watched list does not exist, because its name may be mistyped.
