@@ -12,8 +12,7 @@ import (
 func TestGuideTableForEtcd(t *testing.T) {
 	needCurl(t)
 	t.Parallel()
-	const guide = "../docs/key-value.md"
-	text, err := os.ReadFile(guide)
+	text, err := os.ReadFile(keyValueGuide)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -24,7 +23,7 @@ func TestGuideTableForEtcd(t *testing.T) {
 		t.Fatalf("found %d lines in %d rows", len(rows), want)
 	}
 
-	lines := shellLines(t, guide)[:2] // start the node, and set v1
+	lines := shellLines(t, keyValueGuide)[:2] // start the node, and set v1
 	for _, row := range rows {
 		command := row[1]
 		if strings.HasPrefix(command, "curl -sN ") { // a stream never ends

@@ -71,23 +71,31 @@ func TestMakeInstall_Slow(t *testing.T) {
 	wantInstalled(t, stage+"/opt/todod", `v?\d+\.\d\S*`)
 }
 
+// vendoredProgram returns a folder with the Go program of a page and its go.mod. It has run go mod vendor there, and has
+// then removed the checkout beside it. edit changes the program's text.
+func vendoredProgram(t *testing.T, page string, edit func(string) string) (dir string) {
+	t.Helper()
+	top, err := filepath.Abs("../..")
+	dir = filepath.Join(t.TempDir(), "program")
+	checkout := filepath.Join(dir, "../todod")
+	if err := errors.Join(err, os.Mkdir(dir, 0o700), os.Symlink(top, checkout)); err != nil {
+		t.Fatal(err)
+	}
+	saveText(t, filepath.Join(dir, "go.mod"), codeBlock(t, page, "go.mod"))
+	saveText(t, filepath.Join(dir, "main.go"), edit(codeBlock(t, page, "go")))
+
+	mustRun(t, dir, "env", "GOPROXY=off", "go", "mod", "vendor")
+	if err := os.Remove(checkout); err != nil {
+		t.Fatal(err)
+	}
+	return dir
+}
+
 // The manual's program builds outside the checkout, with the manual's go.mod and no other module.
 func TestGoClientOutsideCheckout_Slow(t *testing.T) {
 	need.Target(t, "slow-test")
-	page, err1 := os.ReadFile("../../httpapi/README.md")
-	top, err2 := filepath.Abs("../..")
-	dir := filepath.Join(t.TempDir(), "hello")
-	if err := errors.Join(err1, err2, os.Mkdir(dir, 0o700), os.Symlink(top, filepath.Join(dir, "../todod"))); err != nil {
-		t.Fatal(err)
-	}
 	addr := freeAddr(t)
-	for file, language := range map[string]string{"go.mod": "go.mod", "main.go": "go"} {
-		_, text, _ := strings.Cut(string(page), "```"+language+"\n")
-		text, _, _ = strings.Cut(text, "```")
-		if err := os.WriteFile(filepath.Join(dir, file), []byte(loopback.ReplaceAllString(text, addr)), 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
+	dir := vendoredProgram(t, "../../httpapi/README.md", func(text string) string { return loopback.ReplaceAllString(text, addr) })
 	start(t, nil, dir, program(t, "todod"), "serve", "--http", addr, "--raft", freeAddr(t))
 	waitReady(t, addr)
 	if got := mustRun(t, dir, "env", "GOPROXY=off", "go", "run", "."); got != "1 Dentist\n" {
