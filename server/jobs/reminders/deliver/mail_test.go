@@ -13,7 +13,7 @@ import (
 )
 
 // Mail reaches a real server over both kinds of TLS. IMPLICIT and STARTTLS in a URL stand for the server's addresses.
-// The server treats the recipients hangup, unknown and busy as their names say.
+// The server treats the recipients hangup, unknown, wordy and busy as their names say.
 func TestMail(t *testing.T) {
 	box := newMailbox(t)
 	t.Run("international domains", box.checkInternationalDomains)
@@ -35,11 +35,16 @@ func TestMail(t *testing.T) {
 		{to: "name", server: "smtps://ann:two%20words@IMPLICIT?from=Ann+Lee+%3Cann%2Btodo@example.org%3E", from: "ann+todo"},
 		{to: "hangup", server: "smtps://ann:two%20words@IMPLICIT", from: "hangup"},
 
+		// One server offers STARTTLS inside TLS, and the other refuses NOOP.
+		{to: "proxied", server: "smtps://ann:two%20words@PROXIED", from: "proxied"},
+		{to: "terse", server: "smtps://ann:two%20words@TERSE", from: "terse"},
+
 		// A 5xx reply is final, and a 4xx reply is not.
 		{to: "e", server: "smtps://ann:guess@IMPLICIT",
 			reason: "535: 5.7.8 Authentication credentials invalid: check", final: true},
 		{to: "f", server: "smtp://STARTTLS", reason: "530: 5.7.0 Authentication required", final: true},
 		{to: "unknown", server: "smtp://ann:two%20words@STARTTLS", reason: "550: … is not here", final: true},
+		{to: "wordy", server: "smtps://ann:two%20words@IMPLICIT", reason: `550: No such "user". Check the spelling.`, final: true},
 		{to: "busy", server: "smtps://ann:two%20words@IMPLICIT", reason: "451: try later"},
 	} {
 		to := &fsm.Target{Kind: Mail, Address: c.to + "@example.org", Secret: box.hosts.Replace(c.server)}

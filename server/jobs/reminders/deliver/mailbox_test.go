@@ -23,12 +23,12 @@ import (
 type mailbox struct {
 	*Client // trusts the server
 	dir     string
-	hosts   *strings.Replacer // replaces IMPLICIT, STARTTLS, PLAIN and LATE with addresses
+	hosts   *strings.Replacer // replaces words such as IMPLICIT with addresses
 }
 
 // newMailbox starts a real mail server, Python's aiosmtpd, on loopback until the test ends. It returns the server with
-// a client that trusts its certificate. Tests choose one of its four addresses by the word IMPLICIT, STARTTLS, PLAIN or
-// LATE.
+// a client that trusts its certificate. Tests choose one of its addresses by the word IMPLICIT, STARTTLS, PLAIN, LATE,
+// PROXIED or TERSE.
 func newMailbox(t *testing.T) *mailbox {
 	t.Helper()
 	need.Python(t, "aiosmtpd")
@@ -58,12 +58,13 @@ func newMailbox(t *testing.T) *mailbox {
 	}
 	t.Cleanup(func() { _ = server.Wait() })
 
-	// The server prints its addresses: with implicit TLS, with STARTTLS, without TLS, and with a late greeting.
-	var implicit, starttls, plain, late string
-	if _, err := fmt.Fscan(out, &implicit, &starttls, &plain, &late); err != nil {
+	// The server prints its addresses in the order of these words.
+	var implicit, starttls, plain, late, proxied, terse string
+	if _, err := fmt.Fscan(out, &implicit, &starttls, &plain, &late, &proxied, &terse); err != nil {
 		t.Fatal(err)
 	}
-	box.hosts = strings.NewReplacer("IMPLICIT", implicit, "STARTTLS", starttls, "PLAIN", plain, "LATE", late)
+	box.hosts = strings.NewReplacer("IMPLICIT", implicit, "STARTTLS", starttls, "PLAIN", plain, "LATE", late,
+		"PROXIED", proxied, "TERSE", terse)
 	return box
 }
 

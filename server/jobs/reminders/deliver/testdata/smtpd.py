@@ -1,5 +1,5 @@
-"""smtpd.py DIR runs aiosmtpd with DIR/tls.pem, and prints its addresses: for implicit TLS, for STARTTLS, without TLS, and
-for STARTTLS with a greeting after 30 s.
+"""smtpd.py DIR runs aiosmtpd with DIR/tls.pem, and prints its addresses: for implicit TLS, for STARTTLS, without TLS,
+for STARTTLS with a greeting after 30 s, for implicit TLS with an offer of STARTTLS, and for implicit TLS without NOOP.
 
 It decodes each mail into DIR/RECIPIENT. Some recipients make it fail, or delay its confirmation.
 """
@@ -19,7 +19,12 @@ class Handler:
 
     async def handle_RCPT(self, server, session, envelope, address, options):
         envelope.rcpt_tos.append(address)
-        return {"unknown": f"550 {address} is not here", "busy": "451 try later"}.get(address.split("@")[0], "250 OK")
+        refusals = {
+            "unknown": f"550 {address} is not here",
+            "busy": "451 try later",
+            "wordy": '550-No such "user".\r\n550 Check the spelling.',
+        }
+        return refusals.get(address.split("@")[0], "250 OK")
 
     async def handle_DATA(self, server, session, envelope):
         mail = email.message_from_bytes(envelope.content, policy=email.policy.strict)
@@ -36,6 +41,20 @@ class LateSMTP(SMTP):
         if status.startswith("220 localhost"):
             await asyncio.sleep(30)
         await super().push(status)
+
+
+class ProxiedSMTP(SMTP):
+    """Behind a TLS proxy, a server does not know that the connection is encrypted."""
+
+    async def push(self, status):
+        if status == "250 HELP":
+            await super().push("250-STARTTLS")
+        await super().push(status)
+
+
+class TerseSMTP(SMTP):
+    async def smtp_NOOP(self, argument):
+        await self.push("502 not implemented")
 
 
 def login(server, session, envelope, mechanism, data):
@@ -58,6 +77,8 @@ async def main():
     await listen(None, tls_context=tls, require_starttls=True, auth_exclude_mechanism=["PLAIN"])
     await listen(None, auth_require_tls=False)
     await listen(None, LateSMTP, tls_context=tls, require_starttls=True)
+    await listen(tls, ProxiedSMTP, auth_require_tls=False)
+    await listen(tls, TerseSMTP, auth_require_tls=False)
     await asyncio.sleep(600)  # ends even if the test was killed
 
 
