@@ -14,14 +14,40 @@ type Watermark struct {
 
 	// SetAt is when the to-do got its time or its reminders, in Unix ms, or 0 if that is unknown. Alarms up to it have never rung.
 	SetAt int64
+
+	// Former is set once the list has moved to another time zone.
+	Former FormerZone
 }
 
-// Over reports whether an alarm is over.
-func (m Watermark) Over(a Alarm) bool { return a.At <= m.At || a.Wall != 0 && a.Wall <= m.Wall }
+// FormerZone is the time zone in which a watermark was set. A move can put a pending floating alarm before the watermark, so
+// such an alarm is over only if it is up to At in both zones.
+type FormerZone struct {
+	Name string // an IANA name; "" if the list has not moved
+	At   int64  // Watermark.At at the time of the move
+}
+
+// Over reports whether an alarm is over. It does not apply Former.At, which needs time zone data: package alarm does.
+func (m Watermark) Over(a Alarm) bool {
+	if a.Wall == 0 {
+		return a.At <= m.At
+	}
+	return a.Wall <= m.Wall || m.Former.Name == "" && a.At <= m.At
+}
+
+// SilentUntil returns the watermark with all alarms up to an instant over, in whatever zone the list was.
+func (m Watermark) SilentUntil(at int64) Watermark {
+	m.At = max(m.At, at)
+	if at > m.Former.At {
+		m.Former = FormerZone{}
+	}
+	return m
+}
 
 // Rang returns the watermark after an alarm has rung.
 func (m Watermark) Rang(a Alarm) Watermark {
-	return Watermark{At: max(m.At, a.At), Wall: max(m.Wall, a.Wall), SetAt: m.SetAt}
+	m.At = max(m.At, a.At)
+	m.Wall = max(m.Wall, a.Wall)
+	return m
 }
 
 // Rings reports whether a to-do may have alarms: it is open and has reminders.

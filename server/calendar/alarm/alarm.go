@@ -44,7 +44,7 @@ func Next(e *todo.Entry, watermark todo.Watermark, clock due.Clock) (first todo.
 	for _, remind := range e.More.Remind {
 		f.reminder(e, remind)
 	}
-	if missedAllRelative(e, series, watermark.SetAt, clock) {
+	if missedAllRelative(e, series, watermark, clock) {
 		f.occurrence(series.Current(), atDueTime, recur.Trigger{})
 	}
 	return f.first, f.found
@@ -54,12 +54,14 @@ func Next(e *todo.Entry, watermark todo.Watermark, clock due.Clock) (first todo.
 const atDueTime = "PT0S"
 
 // missedAllRelative reports whether a to-do has reminders that count from its time, and all had passed when it got them
-// at setAt. Such a to-do rings once when it is due.
-func missedAllRelative(e *todo.Entry, series *recur.Series, setAt int64, clock due.Clock) bool {
+// at watermark.SetAt. Such a to-do rings once when it is due.
+func missedAllRelative(e *todo.Entry, series *recur.Series, watermark todo.Watermark, clock due.Clock) bool {
+	setAt := watermark.SetAt
 	if setAt == 0 {
 		return false
 	}
-	then := finder{series: series, watermark: todo.Watermark{At: setAt}, clock: clock}
+	whenSet := todo.Watermark{At: setAt, Former: todo.FormerZone{Name: watermark.Former.Name, At: setAt}}
+	then := finder{series: series, watermark: whenSet, clock: clock}
 	hasRelative := false
 	for _, remind := range e.More.Remind {
 		if isDuration := strings.Contains(remind, "P"); isDuration {
@@ -98,12 +100,11 @@ func (f *finder) reminder(e *todo.Entry, remind string) {
 		relative = true
 	}
 
-	lastAlarm, ok := f.occurrence(series.Current(), remind, trigger)
+	lastAlarm, currentIsPending, ok := f.occurrence(series.Current(), remind, trigger)
 	repeatsFromDue := e.More.Repeat != "" && e.More.RepeatFrom == todo.FromDue
 	if !ok || !relative || !repeatsFromDue {
 		return
 	}
-	currentIsPending := !f.watermark.Over(lastAlarm)
 	noneMoved := len(series.Moved) == 0
 	if currentIsPending && noneMoved {
 		return // no later occurrence can ring earlier
@@ -124,8 +125,7 @@ func (f *finder) reminder(e *todo.Entry, remind string) {
 		if _, moved := series.Moved[dates.Date]; moved { // tried above
 			continue
 		}
-		lastAlarm, ok = f.occurrence(dates, remind, trigger)
-		if !ok || !f.watermark.Over(lastAlarm) { // the first pending alarm is the earliest
+		if _, pending, ok := f.occurrence(dates, remind, trigger); !ok || pending { // the first pending alarm is the earliest
 			return
 		}
 	}
@@ -133,7 +133,7 @@ func (f *finder) reminder(e *todo.Entry, remind string) {
 
 // occurrence computes a reminder's alarm for one occurrence of a to-do. If the trigger rings repeatedly, it returns the
 // first ring that is not over, or else the last. It records the alarm in f if it is the earliest pending one so far.
-func (f *finder) occurrence(dates recur.Dates, remind string, trigger recur.Trigger) (alarm todo.Alarm, ok bool) {
+func (f *finder) occurrence(dates recur.Dates, remind string, trigger recur.Trigger) (alarm todo.Alarm, pending, ok bool) {
 	anchor := todo.Entry{Date: dates.Date, More: &todo.More{Time: dates.Time, TZ: dates.TZ}}
 	if trigger.Start != "" { // the alarm counts from the start, not from the due time
 		anchor.Date = cmp.Or(dates.Start, dates.Date)
@@ -142,22 +142,46 @@ func (f *finder) occurrence(dates recur.Dates, remind string, trigger recur.Trig
 	}
 	alarm, ok = due.Reminder(&anchor, remind, f.clock)
 	if !ok {
-		return alarm, false
+		return alarm, false, false
 	}
 	alarm.Date = dates.Date
+	earlierBy := f.shiftByMove(&anchor, remind, alarm)
 
 	const minPause, maxPause = 60, 366 * 86400 // seconds
 	pauseMillis := int64(min(max(trigger.Every, minPause), maxPause)) * 1000
-	for remaining := min(trigger.Repeat, maxRepetitions); remaining > 0 && f.watermark.Over(alarm); remaining-- {
+	for remaining := min(trigger.Repeat, maxRepetitions); remaining > 0 && f.isOver(alarm, earlierBy); remaining-- {
 		alarm.At += pauseMillis
 		if alarm.Wall != 0 { // a floating alarm also has a wall-clock time
 			alarm.Wall += pauseMillis
 		}
 	}
 
-	isEarliest := !f.found || alarm.At < f.first.At
-	if !f.watermark.Over(alarm) && isEarliest {
+	pending = !f.isOver(alarm, earlierBy)
+	if pending && (!f.found || precedes(alarm, f.first)) {
 		f.first, f.found = alarm, true
 	}
-	return alarm, true
+	return alarm, pending, true
+}
+
+// precedes reports whether a rings before b. Of two at one instant the floating one rings, because its ring covers both.
+func precedes(a, b todo.Alarm) bool { return a.At < b.At || a.At == b.At && a.Wall > b.Wall }
+
+// shiftByMove returns by how many ms an alarm comes earlier than in the list's former zone. It is 0 if the list has not moved.
+func (f *finder) shiftByMove(anchor *todo.Entry, remind string, alarm todo.Alarm) int64 {
+	if f.watermark.Former.Name == "" {
+		return 0
+	}
+	zone, err := due.Zone(f.watermark.Former.Name)
+	if err != nil {
+		zone = time.UTC // as due.ZoneOf reads an unknown name
+	}
+	before, _ := due.Reminder(anchor, remind, due.Clock{Zone: zone, Morning: f.clock.Morning})
+	return before.At - alarm.At
+}
+
+// isOver reports whether an alarm has rung, or was past when it was set. earlierBy is the result of shiftByMove.
+func (f *finder) isOver(alarm todo.Alarm, earlierBy int64) bool {
+	former := f.watermark.Former
+	pastInBothZones := former.Name != "" && max(alarm.At, alarm.At+earlierBy) <= former.At
+	return pastInBothZones || f.watermark.Over(alarm)
 }
