@@ -11,8 +11,16 @@ type Event struct {
 	UID, Title string
 	Start      time.Time // of an all-day event: its midnight in UTC
 	AllDay     bool
-	Sequence   uint64 // rises when the event changes
-	Changed    time.Time
+	Changed    time.Time // the last change, which gives the SEQUENCE
+}
+
+// sequenceStart is the time from which the SEQUENCE of an event counts seconds. Its 31 bits last until 2088.
+var sequenceStart = time.Date(2020, time.January, 1, 0, 0, 0, 0, time.UTC)
+
+// sequence returns the event's SEQUENCE. Calendars take a higher one as an update (RFC 5545, section 3.8.7.4).
+func (e *Event) sequence() int64 {
+	seconds := e.Changed.Unix() - sequenceStart.Unix()
+	return min(max(seconds, 0), math.MaxInt32)
 }
 
 // eventLength is how long a to-do with a time appears to take.
@@ -33,7 +41,7 @@ func AppendEvents(b []byte, name string, events []Event) []byte {
 
 	for _, e := range events {
 		add("BEGIN:VEVENT", "UID:"+escapeText(e.UID), "DTSTAMP:"+e.Changed.UTC().Format(instant),
-			"SEQUENCE:"+strconv.FormatUint(min(e.Sequence, math.MaxInt32), 10), "SUMMARY:"+escapeText(e.Title))
+			"SEQUENCE:"+strconv.FormatInt(e.sequence(), 10), "SUMMARY:"+escapeText(e.Title))
 		if start := e.Start.UTC(); e.AllDay {
 			add("DTSTART;VALUE=DATE:"+start.Format(date), "DTEND;VALUE=DATE:"+start.AddDate(0, 0, 1).Format(date))
 		} else {

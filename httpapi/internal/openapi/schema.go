@@ -80,7 +80,7 @@ func (s *Schemas) Of(t reflect.Type) *Schema {
 	case reflect.String:
 		return &Schema{Type: Types{"string"}}
 	case reflect.Uint, reflect.Uint8, reflect.Uint16, reflect.Uint32, reflect.Uint64:
-		return &Schema{Type: Types{"integer"}, Format: "uint64", Minimum: Int(0)}
+		return &Schema{Type: Types{"integer"}, Format: "int64", Minimum: Int(0)} // OpenAPI has no unsigned format
 	case reflect.Int, reflect.Int8, reflect.Int16, reflect.Int32, reflect.Int64:
 		return &Schema{Type: Types{"integer"}, Format: "int64"}
 	case reflect.Float32, reflect.Float64:
