@@ -95,11 +95,13 @@ func (v *View) Linked(hash string) (Person, bool) {
 }
 
 // Credentials returns the sessions and tokens of a person, most recently used first. Lists have the names that the
-// person uses. Expired credentials may be included.
+// person uses. Those that the person may no longer read are left out, because a scope follows renames. So Lists may be
+// empty without being nil. Expired credentials may be included.
 func (v *View) Credentials(person string) []Credential {
 	defer v.guard(debug.SetPanicOnFault(true))
 	all, owner := v.rows.credentials(person), actor{rows: v.rows, firstPerson: v.meta.First, id: person}
 	for i := range all {
+		all[i].Lists = slices.DeleteFunc(all[i].Lists, func(stored string) bool { return !owner.mayRead(stored) })
 		for j, stored := range all[i].Lists {
 			all[i].Lists[j] = owner.displayName(stored)
 		}

@@ -21,7 +21,7 @@ type Person struct {
 	Invited     bool   `json:"invited,omitempty"` // they have never signed in
 	// Newcomer is true while the person's first push target would set their DefaultRemind. Only People has it, for the person.
 	Newcomer bool `json:"newcomer,omitempty"`
-	// UnconfirmedTargets counts the person's targets that are Unconfirmed. Only People has it, for the person.
+	// UnconfirmedTargets counts the person's targets that wait for KeepTarget. Only People has it, for the person.
 	UnconfirmedTargets int `json:"unconfirmed_targets,omitempty"`
 }
 
@@ -96,7 +96,7 @@ type Credential struct {
 	Name     string     `json:"name"`
 	Token    bool       `json:"token"`
 	ReadOnly bool       `json:"read_only,omitempty"`
-	Lists    []string   `json:"lists,omitempty"` // the only lists that it may use; empty means all lists
+	Lists    []string   `json:"lists,omitzero"` // the only lists that it may use; nil means all lists, and empty means none
 	Since    time.Time  `json:"since"`
 	Used     time.Time  `json:"used"` // accurate to a day
 	Ends     *time.Time `json:"ends,omitempty"`
