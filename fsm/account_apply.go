@@ -77,6 +77,7 @@ func (r *Replica) applyPerson(update *Person, sender *actor) Result {
 		person.Password = update.Password
 		// A new password ends the person's other sessions.
 		r.endCredentials(person.ID, func(c *Credential) bool { return !c.Token && c.Hash != sender.cred.Hash })
+		r.askToReviewTargets(sender)
 		r.audit(sender.id, AuditPassword, person.ID, "")
 	}
 

@@ -39,7 +39,7 @@ func (v *View) NextForHook(id HookID, epoch, since uint64, now int64) (msg HookM
 	target, hasTarget := v.rows.target(id.Owner, id.Target)
 	owner, _ := v.rows.recipient(id.Owner, v.meta.First)
 	person, exists := v.rows.person(owner.id) // a restore may have removed them
-	enabled := hasHook && hasTarget && target.trusted()
+	enabled := hasHook && hasTarget && target.mayGetChanges()
 	ownerRemoved := owner.id != "" && !exists
 	ownerActive := !ownerRemoved && person.Role != Dismissed
 	if !enabled || !ownerActive || v.rows.makerEnded(&target, v.meta, now) {

@@ -25,6 +25,18 @@ func (r *Replica) unconfirmTargets(person string) uint64 {
 	return uint64(len(targets))
 }
 
+// askToReviewTargets marks all targets of a person who has changed their password. Whoever knew the old one may have added a
+// target. But most changes are routine, so only the hooks pause, which get whole to-dos.
+func (r *Replica) askToReviewTargets(sender *actor) {
+	if !r.follows(rule.PasswordPausesHooks) {
+		return
+	}
+	for _, t := range r.rows().targets(sender.settingsOwner()) {
+		t.NeedsReview = true
+		r.storeTarget(&t)
+	}
+}
+
 // KeepTarget is the payload of TypeKeepTarget. It confirms a target of the command's sender.
 type KeepTarget struct{ Target string }
 
@@ -42,7 +54,7 @@ func applyKeepTarget(r *Replica, in *reader, sender *actor) Result {
 	if !known {
 		return r.result(NoTarget)
 	}
-	t.Unconfirmed = false
+	t.Unconfirmed, t.NeedsReview = false, false
 	r.storeTarget(&t)
 	return r.result(todo.OK)
 }

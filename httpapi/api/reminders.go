@@ -41,6 +41,8 @@ type Target struct {
 
 	// Unconfirmed is true from a reset of its owner until KeepTarget. It gets only the reminders of private lists meanwhile.
 	Unconfirmed bool `json:"unconfirmed,omitempty"`
+	// NeedsReview is true from a change of its owner's password until KeepTarget. It gets all but changes meanwhile.
+	NeedsReview bool `json:"needs_review,omitempty"`
 
 	// The last attempt to send a message.
 	LastTried time.Time `json:"last_tried,omitzero"`
@@ -113,7 +115,7 @@ func (c *Client) TestTarget(ctx context.Context, id string) error {
 	return c.post(ctx, "/v1/reminders/targets/"+url.PathEscape(id)+"/test", nil, nil)
 }
 
-// KeepTarget confirms a target that is Unconfirmed.
+// KeepTarget confirms a target that has Unconfirmed or NeedsReview.
 func (c *Client) KeepTarget(ctx context.Context, id string) error {
 	return c.post(ctx, "/v1/reminders/targets/"+url.PathEscape(id)+"/keep", nil, nil)
 }
