@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"net/http"
+	"net/url"
 )
 
 // Preferences are a person's settings, shared by all their devices.
@@ -61,6 +62,12 @@ func (c *Client) AcknowledgeLostTargets(ctx context.Context) error {
 // SetLanguage sets the preference Language.
 func (c *Client) SetLanguage(ctx context.Context, code string) error {
 	return c.patchPreferences(ctx, PreferencesPatch{Language: &code})
+}
+
+// TimeZone returns the preference TZ, or "" if the caller has none.
+func (c *Client) TimeZone(ctx context.Context, opt ReadOptions) (string, error) {
+	prefs, _, err := read[Preferences](ctx, c, "/v1/preferences", url.Values{}, opt)
+	return prefs.TZ, err
 }
 
 // SetTimeZone sets the preference TZ.

@@ -109,7 +109,7 @@ func (o Options) item(e *api.Entry) item {
 	return it
 }
 
-// Table writes one to-do per line. The columns stay the same in later versions.
+// Table writes one to-do per line, with times in the reader's zone. The columns stay the same in later versions.
 func Table(w io.Writer, entries []api.Entry, opt Options) error {
 	header := []string{"ID", "DONE", "PRI", "DATE", "TITLE"}
 	if opt.Lists {
@@ -127,7 +127,9 @@ func Table(w io.Writer, entries []api.Entry, opt Options) error {
 		if e.Priority > 0 {
 			priority = strconv.Itoa(int(e.Priority))
 		}
-		date := cmp.Or(strings.TrimSpace(e.Date+" "+e.Time), "-")
+		stored := &todo.Entry{Date: e.Date, More: &todo.More{Time: e.Time, TZ: e.TZ}}
+		day, clock := due.Local(stored, opt.listZone(e), opt.Now.Location())
+		date := cmp.Or(strings.TrimSpace(day+" "+clock), "-")
 		title := e.Title
 		for _, tag := range e.Tags {
 			title += " #" + tag
