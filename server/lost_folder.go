@@ -25,7 +25,7 @@ const (
 
 // lostFolder holds the signs that this node has lost its data folder.
 type lostFolder struct {
-	createdAt atomic.Pointer[time.Time]   // when this process created its cluster, or nil
+	createdAt atomic.Pointer[time.Time]   // when this process created its cluster; nil if it has not, or after a restore
 	calls     atomic.Pointer[memberCalls] // nil before the first call, and after a join
 	warnOnce  sync.Once
 }
@@ -54,7 +54,8 @@ func (c *memberCalls) demandYielding() bool {
 // explain returns why the node id yields, and how it returns to its cluster.
 func (c *memberCalls) explain(id string) string {
 	reason := fmt.Sprintf("node %s is a member of the cluster of %s, but has lost its data folder", id, c.caller)
-	getToken := fmt.Sprintf("Run 'todod token --replace %s' on %s", id, c.caller)
+	getToken := fmt.Sprintf("Run 'todod token --replace %s' on %s. "+
+		"If that cluster cannot elect a leader, see 'todod recover --help' instead", id, c.caller)
 	if !c.hasData {
 		return reason + ": " + advice.Steps{getToken, "Run 'todod join TOKEN' on " + id}.String()
 	}

@@ -116,6 +116,9 @@ func TestWipedMemberWithWritesYieldsWhenItsClusterReturns(t *testing.T) {
 		s.startOthersOfWiped()
 		s.wantYieldsForLostFolder("n3", "'todod backup FILE'", "'todod token --replace n3'", "'todod reset --join TOKEN'")
 
+		if len(s.backup("n3")) == 0 {
+			t.Error("the node that yields gave an empty backup")
+		}
 		token := s.replacementToken("n1", "n3")
 		s.crash("n3")
 		s.resetToJoin("n3", token)
@@ -139,6 +142,10 @@ func TestNodeWithOwnDataIgnoresCallsForItsID(t *testing.T) {
 	for name, age := range map[string]func(s *sim){
 		"restarted":           func(s *sim) { s.crash("n3"); s.startAlone("n3") },
 		"older than a minute": func(*sim) { time.Sleep(newClusterAge) },
+		"restored": func(s *sim) {
+			_, err := s.restore("n3", s.backup("n3"))
+			s.wantNoError(err)
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

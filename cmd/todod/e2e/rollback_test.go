@@ -50,7 +50,7 @@ func TestE2ERolledBackVoterLosesNoWrite_Slow(t *testing.T) {
 	}
 	lagging.start()
 	n3.rollBack(image)
-	waitReady(t, n3)
+	n3.waitVerdict("degraded: writes are refused, n3 has lost its data folder")           // the image is an empty cluster of its own
 	command(t, "join", token, "--server", n3.HTTP, "--output", "json", "--timeout", "3s") // the node keeps asking afterwards
 
 	leader.Kill()

@@ -79,7 +79,9 @@ func TestUnusedImageReplacesItsMemberUnderAnOlderLeader(t *testing.T) {
 	memberKey := readFile(t, n, "node.key")
 
 	rollBack()
-	restart(t, n, current)
+	n.Program = current.path("todod")
+	check(t, n.Start())
+	waitFor(t, "the old leader's call", func() bool { return strings.Contains(n.LastLines(100), "has lost its data folder") })
 	printed := p.run(0, latest, "todod", "token", "--replace", n.ID, socket(leader))
 	p.run(0, current, "todod", "join", regexp.MustCompile(`todod\d-\w+`).FindString(printed), "--server", n.HTTP)
 	waitVersion(t, leader, 3)

@@ -1,9 +1,14 @@
 package diskmeter
 
-import "testing"
+import (
+	"testing"
+
+	"todod/fsm/boltstore"
+)
 
 func meterWith(reserve, freePages int64) *Meter {
-	return &Meter{cfg: Config{Reserve: reserve}, freePages: func() int64 { return freePages }}
+	space := func() boltstore.Space { return boltstore.Space{Size: freePages, Free: freePages} }
+	return &Meter{cfg: Config{Reserve: reserve}, replicaSpace: space}
 }
 
 // The disk is low when its free space falls below the reserve, and stays low until an eighth more is free. So free
