@@ -32,7 +32,8 @@ func NewHolder(t *testing.T, addr string) *Holder {
 // ServeHTTP passes a request on, or holds it until its client has gone.
 func (h *Holder) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	isRead := r.Method == http.MethodGet || r.Method == http.MethodHead
-	isStream := strings.HasSuffix(r.URL.Path, "/events")
+	followsValues := strings.HasSuffix(r.URL.Path, "/watch") && r.URL.Query().Get("follow") != "false"
+	isStream := strings.HasSuffix(r.URL.Path, "/events") || followsValues
 	if h.PassesWrites.Load() || isRead && !isStream {
 		r.Header["X-Forwarded-For"] = nil // a node without accounts refuses proxies
 		h.node.ServeHTTP(w, r)
