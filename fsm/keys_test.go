@@ -28,6 +28,7 @@ func goldenKeys(n *node) {
 	n.do(keyed(as("kay", putKeyOp("keys", "a/b", "first")), "the key of a put"))
 	goldenMissingKeys(n)
 	goldenUnplanned(n)
+	goldenKeyRows(n)
 }
 
 // goldenMissingKeys applies the operations that accept a missing to-do.

@@ -10,7 +10,8 @@ import (
 // A program may put a value many times a second, and its records would soon push people's changes out of the history.
 // So the record of a put that replaces a young value is brief: it has two placeholders in place of the texts. Readers take
 // the texts from the rows of tabChange, for as long as those are kept. Brief records of very many keys could still fill the
-// history. So once it is half full, a busy key gets none. In a list of values it never gets one.
+// history. So once it is half full, a busy key gets none. A program that combines its puts asks
+// for no results, and none of its callers can undo one. In a list of values, its busy keys never get a record.
 
 const (
 	// youngValue is the age in ms below which a value is replaced with a brief record.
@@ -28,9 +29,9 @@ func replacesYoungValue(t *todo.Trace, e *todo.TxnEntry) bool {
 }
 
 // addBriefTrace is addTrace for a put that has replaced a young value.
-func (r *Replica) addBriefTrace(e *todo.TxnEntry, t *todo.Trace) {
+func (r *Replica) addBriefTrace(cmd *todo.Command, e *todo.TxnEntry, t *todo.Trace) {
 	next := r.nextTrace(e, t.Rev)
-	if next.count > busyKey && r.omitsBusyKeys(e.Num) {
+	if next.count > busyKey && r.omitsBusyKeys(cmd, e.Num) {
 		r.anchorAt(tracePlace{next.previousRev, e.Num, e.Entry.ID}) // the entry's rev no longer leads to its history
 		return
 	}
@@ -46,12 +47,13 @@ func (r *Replica) addBriefTrace(e *todo.TxnEntry, t *todo.Trace) {
 }
 
 // omitsBusyKeys reports whether the busy keys of a list that the command changed get no brief records.
-func (r *Replica) omitsBusyKeys(listNum uint64) bool {
+func (r *Replica) omitsBusyKeys(cmd *todo.Command, listNum uint64) bool {
 	if r.meta.HistoryBytes > r.limits.historyBytes/2 {
 		return true
 	}
 	holdsValues := func(l todo.List) bool { return l.Num == listNum && l.More.Get().Values }
-	return r.follows(rule.BusyValues) && slices.ContainsFunc(r.txn.Lists, holdsValues)
+	isCombined := cmd.Minimal && cmd.Batch
+	return isCombined && r.follows(rule.BusyValues) && slices.ContainsFunc(r.txn.Lists, holdsValues)
 }
 
 func isBrief(t *todo.Trace) bool {

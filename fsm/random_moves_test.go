@@ -36,7 +36,7 @@ func (g *randomLog) watchMove(ops []todo.Op) (check func(Result)) {
 		was := old.More.Get()
 		version := g.sentCommands[len(g.sentCommands)-1].Version // of the move
 		ruleApplies := version >= movedInstantsVersion && fixedZone && was.Time != ""
-		if res.Code != todo.OK || !ruleApplies {
+		if res.Code != todo.OK || res.Elided || !ruleApplies {
 			return
 		}
 		g.read(func(v *View) {

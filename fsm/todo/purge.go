@@ -12,6 +12,33 @@ func (tx *Txn) deletePermanently(list List, e Entry, now int64, rev uint64) Code
 	return code
 }
 
+// withoutPurgeOfToDo returns a Delete with Op.Purge as it is if it names a value, and else one that uses the trash.
+// Outside a list of values, an entry without notes counts as a to-do, because a person may have used its key as the title.
+func (tx *Txn) withoutPurgeOfToDo(op *Op) *Op {
+	list := tx.list(op.List)
+	if !list.exists() {
+		return op
+	}
+	var e Entry
+	var found bool
+	if op.Key != "" {
+		e, found = tx.entryByUID(&list, op.Key, 0)
+	} else {
+		e, found = tx.entry(list.Num, op.ID)
+	}
+	if !found {
+		return op
+	}
+
+	isOnlyTitle := e.More.Get().Notes == "" && !list.More.Get().Values
+	if e.IsPlainValue() && tx.isValue(list.Num, &e) && !isOnlyTitle {
+		return op
+	}
+	toTrash := *op
+	toTrash.Purge = false
+	return &toTrash
+}
+
 // isDeleteAndPurge reports whether the command only deletes one entry, and purges it.
 func (c *Command) isDeleteAndPurge() bool {
 	return len(c.Ops) == 2 && c.Ops[0].Kind == Delete && c.purgesLater(0)

@@ -28,6 +28,10 @@ func (d *day) values() {
 	}
 	d.read(path, "prefix", "db/", "cursor", first.Next)
 
+	d.read(path, "key", "db/a")
+	d.send(204, "POST", "/v1/batch", `{"commands":[{"op":"put","list":"`+d.list("values")+`","key":"db/b","value":"b","ttl":3600}]}`,
+		"Prefer", "return=minimal")
+
 	d.binaryValues(path)
 	d.watchedValues()
 	d.sendOK("DELETE", path+"?prefix=db/", "")

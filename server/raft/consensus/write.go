@@ -127,7 +127,7 @@ func (w *write) awaitOtherLeader(ctx context.Context, old route) bool {
 	return err == nil
 }
 
-// Accept passes a command to its list process, or straight to the proposer if it has several operations or no list.
+// Accept passes a command to its list process, or straight to the proposer if it is for several lists or none.
 // It does not block. c.Done gets the result.
 func (l *Leadership) Accept(c *pipeline.Request) {
 	if err := l.admit(&c.Cmd); err != nil {
