@@ -35,8 +35,8 @@ type Error struct {
 	Err        error         // the underlying error, if no node answered or the context ended
 	Rev        uint64        // with CodeAnswerLost: Meta.Rev of the write
 
-	// AfterLostAnswer is set if an earlier try of the write may have been applied.
-	AfterLostAnswer bool
+	// coversEarlierTries is set for a refusal that came after the cluster had looked up the write's idempotency key.
+	coversEarlierTries bool
 }
 
 // Error is one sentence for a person.

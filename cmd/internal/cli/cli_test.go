@@ -131,6 +131,9 @@ func TestExitCodes(t *testing.T) {
 			t.Errorf("%s: %d, want %d", code, got, want)
 		}
 	}
+	if got := Code(&api.Error{Status: 404, Code: string(api.CodeNotFound), Outcome: api.Unknown}); got != Retry {
+		t.Errorf("refusal after a lost answer: got %d, want %d", got, Retry)
+	}
 	if got := Code(errors.New("x")); got != Failed {
 		t.Errorf("plain error: got %d, want %d", got, Failed)
 	}
