@@ -14,9 +14,11 @@ func columnsOf(w workload) (head string, printCells func(to io.Writer, ours, the
 	case w.timesEvents():
 		return "TODOD P50\tRIVAL P50\tRATIO\tTODOD P95\tRIVAL P95\tRATIO\t", printDelay
 	}
-	return "TODOD/S\tRIVAL/S\tRATIO\tTODOD P50\tRIVAL P50\tTODOD CPU\tRIVAL CPU\tRATIO\t" +
-		"FAILED\tMEMORY\tFILE\t", printLoad
+	return loadHead, printLoad
 }
+
+// loadHead has the headings of the cells that printLoad prints.
+const loadHead = "TODOD/S\tRIVAL/S\tRATIO\tTODOD P50\tRIVAL P50\tTODOD CPU\tRIVAL CPU\tRATIO\tFAILED\tMEMORY\tFILE\t"
 
 func printPause(to io.Writer, ours, theirs []figures) {
 	printPair(to, "%.0f ms", ours, theirs, func(f figures) float64 { return f.pause })
