@@ -2,7 +2,6 @@ package kv
 
 import (
 	"context"
-	"net/http"
 	"runtime"
 	"slices"
 	"sync"
@@ -63,7 +62,7 @@ func (c *combiner[T]) do(ctx context.Context, item T, size int, alone func() err
 	if isRefusal(g.err) { // the cause may be another call, so each gets its own answer
 		return nil, alone()
 	}
-	return nil, ownError(g.err)
+	return nil, g.err
 }
 
 // join adds a call to the next group. It returns nil if the call must go alone, and then call finish.
@@ -162,29 +161,8 @@ func (c *combiner[T]) leave(ctx context.Context, g *group[T], index int) (unsett
 	return g.done, endedError(ctx, api.Unknown)
 }
 
-func endedError(ctx context.Context, outcome string) *api.Error {
-	return &api.Error{Err: ctx.Err(), Code: string(api.CodeUnreachable), Outcome: outcome, Detail: "no node answered in time"}
-}
-
 // isRefusal reports whether a request was refused for what it asked, and was certainly not applied.
 func isRefusal(err error) bool {
 	e := api.AsError(err)
-	if e == nil || e.Outcome != api.NotApplied || e.Status < 400 || e.Retryable() {
-		return false
-	}
-	// Rights and proxies refuse before the idempotency key is looked up. Only a conflict proves that no earlier try was applied.
-	return !e.AfterLostAnswer || e.Status == http.StatusConflict
-}
-
-// ownError returns a copy of a group's error for one of its callers.
-func ownError(err error) error {
-	e := api.AsError(err)
-	if e == nil {
-		return err
-	}
-	own := *e
-	if own.AfterLostAnswer {
-		own.Outcome = api.Unknown
-	}
-	return &own
+	return e != nil && e.Outcome == api.NotApplied && e.Status >= 400 && !e.Retryable()
 }

@@ -1,41 +1,34 @@
 // Package kv uses one list of a todod cluster as a key-value store.
+//
+//	client, err := api.NewClient([]string{"10.0.0.1:5454", "10.0.0.2:5454", "10.0.0.3:5454"}, api.Options{})
+//	store := kv.New(client, "app")
+//	err = store.Put(ctx, "db/host", "10.0.0.7")
+//
+// A key is UTF-8 of at most 255 bytes, and a value is any bytes up to 512 KiB. Reads are linearizable. A call moves on to
+// another node if its node fails, and a write is applied at most once. A call whose context has no deadline keeps trying
+// for the client's patience, which is 10 seconds by default.
+//
+// Concurrent calls of Get, Put and Delete share requests, which makes them several times as fast. A lone call never waits.
 package kv
 
 import (
 	"context"
-	"encoding/base64"
-	"errors"
-	"iter"
-	"maps"
-	"math"
-	"net/http"
-	"slices"
 	"strings"
-	"sync"
 	"sync/atomic"
-	"time"
-	"unicode/utf8"
 
 	"todod/httpapi/api"
 )
 
-// The errors that a caller tests with errors.Is.
-var (
-	ErrNotFound error = api.CodeNotFound     // the key is missing, or the caller may not read the list
-	ErrChanged  error = api.CodePrecondition // an If does not hold
-	ErrLockLost       = api.ErrLockLost      // Lead could not keep its key
-)
-
-// Store is one list. It may be used concurrently. Create one for each list and share it, because it sends concurrent
-// calls of Get, Put and Delete together.
+// Store is one list. It may be used concurrently. Create one for each list and share it, because only the calls of one
+// Store share requests.
 type Store struct {
 	client *api.Client
 	list   string
 
 	writes    combiner[Op]
 	reads     combiner[*api.Value]
-	unsettled sync.Map    // by key: a channel that is closed when a write ends whose caller has left
-	wasLarge  atomic.Bool // the last value that Get returned
+	abandoned abandonedWrites
+	wasLarge  atomic.Bool // the last value that Get returned is larger than maxSmall
 }
 
 const (
@@ -47,7 +40,8 @@ const (
 	maxReadBytes = 2 << 10
 )
 
-// New returns the store in a list, such as "ann/app". The first put creates the list.
+// New returns the store in a list, such as "app". A list of another account has its owner in the name, as in "ann/app".
+// The first put creates the list.
 func New(client *api.Client, list string) *Store {
 	s := &Store{client: client, list: list}
 	s.writes = combiner[Op]{sendAll: s.commit, maxBytes: maxWriteBytes, patience: client.Patience()}
@@ -55,32 +49,29 @@ func New(client *api.Client, list string) *Store {
 	return s
 }
 
-// Get returns the value of a key and its version, or ErrNotFound. The version of a missing key is "".
+// Get returns the value of a key, and its version for [If]. It fails with [ErrNotFound] for a missing key, whose version is "".
 func (s *Store) Get(ctx context.Context, key string) (value, version string, err error) {
 	got := &api.Value{Key: key}
-	alone := func() error {
+	getAlone := func() error {
 		value, meta, err := s.client.GetValue(ctx, s.list, key, api.ReadOptions{})
-		got.Value, got.ETag = value, strings.Trim(meta.ETag, `"`)
+		got.Value = value
+		got.ETag = strings.Trim(meta.ETag, `"`)
 		return err
 	}
 	if s.wasLarge.Load() {
-		err = alone()
+		err = getAlone()
 	} else {
-		_, err = s.reads.do(ctx, got, len(key), alone)
+		_, err = s.reads.do(ctx, got, len(key), getAlone)
 	}
 
 	if err != nil {
-		if e := api.AsError(err); e != nil {
-			e.Outcome = api.NotApplied // a read changes nothing
-		}
-		return "", "", err
+		return "", "", readError(err)
 	}
 	if got.ETag == "" {
-		return "", "", &api.Error{Status: http.StatusNotFound, Code: string(api.CodeNotFound), Outcome: api.NotApplied,
-			Detail: "the list has no value with this key"}
+		return "", "", readError(errMissingKey)
 	}
 	s.wasLarge.Store(len(got.Value) > maxSmall)
-	return got.Value, `"` + got.ETag + `"`, nil
+	return got.Value, got.ETag, nil
 }
 
 // getAll fills in the values of the keys that exist.
@@ -96,198 +87,39 @@ func (s *Store) getAll(ctx context.Context, wanted []*api.Value) error {
 	return err
 }
 
-// Put stores a value, which is any bytes up to 512 KiB.
+// Put stores a value under a key. A key that had a lifetime becomes permanent. For a key that expires, see [Op.For].
 func (s *Store) Put(ctx context.Context, key, value string) error {
-	if err := s.settle(ctx, key); err != nil {
-		return err
+	if err := s.abandoned.await(ctx, key); err != nil {
+		return storeError(err)
 	}
-	alone := func() error {
+	putAlone := func() error {
 		_, err := s.client.PutValue(ctx, s.list, key, value, api.WriteOptions{})
 		return err
 	}
 	if len(value) > maxSmall {
-		return alone()
+		return storeError(putAlone())
 	}
-	return s.write(ctx, Put(key, value), len(value), alone)
+	return s.write(ctx, Put(key, value), len(value), putAlone)
 }
 
-// Delete deletes a key permanently. A missing key is no error.
+// Delete deletes a key permanently, with its earlier values. That cannot be undone. A missing key is no error.
+//
+// A key that a person has made more than a value, such as by giving it a title or a date, goes to the list's trash instead.
+// That needs cluster version 10.
 func (s *Store) Delete(ctx context.Context, key string) error {
-	if err := s.settle(ctx, key); err != nil {
-		return err
+	if err := s.abandoned.await(ctx, key); err != nil {
+		return storeError(err)
 	}
-	return s.write(ctx, Delete(key), 0, func() error { return s.commit(ctx, []Op{Delete(key)}) })
+	op := Delete(key)
+	return s.write(ctx, op, 0, func() error { return s.commit(ctx, []Op{op}) })
 }
 
 // write performs a step without a condition, together with those of concurrent calls.
-func (s *Store) write(ctx context.Context, op Op, valueSize int, alone func() error) error {
+func (s *Store) write(ctx context.Context, op Op, valueSize int, writeAlone func() error) error {
 	key := op.command.Key
-	unsettled, err := s.writes.do(ctx, op, len(key)+valueSize, alone)
-	if unsettled != nil {
-		both := make(chan struct{})
-		earlier, hadEarlier := s.unsettled.Swap(key, both)
-		go func() {
-			<-unsettled
-			if hadEarlier {
-				<-earlier.(chan struct{})
-			}
-			s.unsettled.CompareAndDelete(key, both)
-			close(both)
-		}()
+	requestEnded, err := s.writes.do(ctx, op, len(key)+valueSize, writeAlone)
+	if requestEnded != nil {
+		s.abandoned.add(key, requestEnded)
 	}
-	return err
-}
-
-// settle waits until no write of a key is retried for a caller that has left. Such a write must not undo the caller's next one.
-func (s *Store) settle(ctx context.Context, key string) error {
-	unsettled, ok := s.unsettled.Load(key)
-	if !ok {
-		return nil
-	}
-	select {
-	case <-unsettled.(chan struct{}):
-		return nil
-	case <-ctx.Done():
-		return endedError(ctx, api.NotApplied)
-	}
-}
-
-// Op is one step of Commit.
-type Op struct{ command api.Command }
-
-// Put is the step that stores a value.
-func Put(key, value string) Op {
-	if utf8.ValidString(value) {
-		return Op{api.Command{Op: "put", Key: key, Value: &value}}
-	}
-	return Op{api.Command{Op: "put", Key: key, Base64: new(base64.StdEncoding.EncodeToString([]byte(value)))}}
-}
-
-// For gives a put a lifetime, from one second to 24 hours.
-func (op Op) For(ttl time.Duration) Op {
-	op.command.TTL = new(uint64(math.Ceil(ttl.Seconds())))
-	return op
-}
-
-// Delete is the step that deletes a key permanently.
-func Delete(key string) Op {
-	return Op{api.Command{Op: "delete", Key: key, MissingOK: true, Purge: true}}
-}
-
-// If is the step that requires the version that Get returned.
-func If(key, version string) Op {
-	if version == "" {
-		return Op{api.Command{Op: "check", Key: key, IfNoneMatch: "*"}}
-	}
-	return Op{api.Command{Op: "check", Key: key, IfMatch: version}}
-}
-
-// Commit applies all steps or none. It fails with ErrChanged if an If does not hold.
-func (s *Store) Commit(ctx context.Context, ops ...Op) error {
-	for _, op := range ops {
-		if err := s.settle(ctx, op.command.Key); err != nil {
-			return err
-		}
-	}
-	return s.commit(ctx, ops)
-}
-
-func (s *Store) commit(ctx context.Context, ops []Op) error {
-	commands := make([]api.Command, len(ops))
-	for i := range ops {
-		commands[i] = ops[i].command
-		commands[i].List = s.list
-	}
-	_, err := s.client.Apply(ctx, api.Batch{Commands: commands}, api.WriteOptions{})
-	return err
-}
-
-// Update replaces a value by what change returns, which gets "" for a missing key. It repeats that if somebody else was faster.
-func (s *Store) Update(ctx context.Context, key string, change func(old string) (string, error)) error {
-	for {
-		old, version, err := s.Get(ctx, key)
-		if err != nil && !errors.Is(err, ErrNotFound) {
-			return err
-		}
-		value, err := change(old)
-		if err != nil {
-			return err
-		}
-		err = s.Commit(ctx, If(key, version), Put(key, value))
-		if !errors.Is(err, ErrChanged) {
-			return err
-		}
-	}
-}
-
-// List returns the keys with a prefix and their values, as they were at one moment.
-func (s *Store) List(ctx context.Context, prefix string) (map[string]string, error) {
-	all, err := s.client.LoadValues(ctx, s.list, api.WatchedValues{Prefix: prefix})
-	if err != nil {
-		return nil, err
-	}
-	values := make(map[string]string, len(all.Put))
-	for key, put := range all.Put {
-		values[key] = put.Value
-	}
-	return values, nil
-}
-
-// State is what Follow yields.
-type State struct {
-	Values  map[string]string // Follow changes it after the loop's body: clone it to keep or to share it
-	Changed []string          // the keys that were put or deleted since the last State, sorted
-}
-
-// Follow yields the result of List, and again after each change of it. It goes on after an error, until ctx ends.
-func (s *Store) Follow(ctx context.Context, prefix string) iter.Seq2[State, error] {
-	return func(yield func(State, error) bool) {
-		state := State{Values: map[string]string{}}
-		isDue := true // the caller needs the next state, even if nothing has changed
-		for {
-			for change, err := range s.client.WatchValues(ctx, s.list, api.WatchedValues{Prefix: prefix}) {
-				state.apply(change)
-				if (isDue || err != nil || len(state.Changed) > 0) && !yield(state, err) {
-					return
-				}
-				isDue = err != nil
-			}
-			select {
-			case <-ctx.Done():
-				return
-			case <-time.After(time.Second):
-			}
-		}
-	}
-}
-
-func (s *State) apply(change api.ValueChange) {
-	s.Changed = nil
-	mayBeGone := slices.Values(change.Deleted)
-	if change.Reset {
-		mayBeGone = maps.Keys(s.Values)
-	}
-	for key := range mayBeGone {
-		_, had := s.Values[key]
-		if _, stays := change.Put[key]; had && !stays {
-			delete(s.Values, key)
-			s.Changed = append(s.Changed, key)
-		}
-	}
-	for key, put := range change.Put {
-		if old, had := s.Values[key]; !had || old != put.Value {
-			s.Values[key] = put.Value
-			s.Changed = append(s.Changed, key)
-		}
-	}
-	slices.Sort(s.Changed)
-}
-
-// Lead waits until a key is missing, puts the value, and keeps it while work runs. If the process dies, the key expires
-// after ttl. If the key is lost, Lead cancels the context of work and fails with ErrLockLost.
-// A paused process notices that too late, so work should begin each Commit with held, which gives ErrChanged once the key is lost.
-func (s *Store) Lead(ctx context.Context, key, value string, ttl time.Duration, work func(ctx context.Context, held Op) error) error {
-	return s.client.Lead(ctx, s.list, key, value, ttl, math.MaxInt64, func(ctx context.Context, id uint64) error {
-		return work(ctx, Op{api.Command{Op: "check", ID: id, IfMatch: "*"}})
-	})
+	return storeError(err)
 }
