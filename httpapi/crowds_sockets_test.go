@@ -77,8 +77,8 @@ func TestEventStreamsOfHTTP2AreLimitedWithoutAccounts(t *testing.T) {
 	s.StartTLS()
 	defer s.Close()
 
-	for i, want := range []int{http.StatusOK, http.StatusOK, http.StatusServiceUnavailable} {
-		answer, err := s.Client().Get(s.URL + "/v1/events")
+	for i, want := range []int{http.StatusOK, http.StatusOK, http.StatusServiceUnavailable, http.StatusServiceUnavailable} {
+		answer, err := s.Client().Get(s.URL + []string{"/v1/events", "/v1/lists/app/watch"}[i%2])
 		if err != nil || answer.StatusCode != want {
 			t.Fatalf("stream %d got %+v, %v, want %d", i, answer, err, want)
 		}

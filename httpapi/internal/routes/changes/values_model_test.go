@@ -1,11 +1,13 @@
 package changes
 
 import (
+	"bufio"
 	"encoding/base64"
 	"fmt"
 	"maps"
 	"math"
 	"math/rand/v2"
+	"net/http/httptest"
 	"slices"
 	"strings"
 	"testing"
@@ -37,7 +39,7 @@ func TestWatchedValuesEqualTheList(t *testing.T) {
 	})
 }
 
-const modelSteps = 250
+const modelSteps = 200
 
 func runValuesModel(t *testing.T, m *valuesModel) {
 	m.states = map[string]map[string]string{}
@@ -53,6 +55,9 @@ func runValuesModel(t *testing.T, m *valuesModel) {
 		m.step()
 		if i == modelSteps/2 {
 			m.changeMoreThanAnEventHolds()
+		}
+		if i%25 == 24 {
+			m.loadWhileWriting(t)
 		}
 		m.maybeReconnect(copies[m.rand.IntN(len(copies))])
 	}
@@ -116,6 +121,41 @@ func (m *valuesModel) maybeReconnect(c *copyOfKeys) {
 		c.disconnect()
 		c.connect(m.w, math.MaxInt)
 	}
+}
+
+// busyRecorder calls onWrite whenever the node has written a part of its answer.
+type busyRecorder struct {
+	*httptest.ResponseRecorder
+	onWrite func()
+}
+
+func (r busyRecorder) Write(part []byte) (int, error) {
+	r.onWrite()
+	return r.ResponseRecorder.Write(part)
+}
+
+// loadWhileWriting checks a load between any two parts of which the list changes.
+func (m *valuesModel) loadWhileWriting(t *testing.T) {
+	for range 4 { // so that the load has several parts
+		m.serial++
+		m.do("PUT", "/v1/lists/a/values/"+m.key(), fmt.Sprint(m.serial, strings.Repeat("z", valuePart)))
+	}
+	c := m.newCopies()[0]
+	req := httptest.NewRequestWithContext(apitest.LocalContext, "GET", "http://localhost"+c.target+"follow=false", nil)
+	if c.secret != "" {
+		req.Header.Set("Authorization", "Bearer "+c.secret)
+	}
+	answer := httptest.NewRecorder()
+	m.w.Srv.ServeHTTP(busyRecorder{answer, func() {
+		m.do("POST", "/v1/batch", apitest.BatchOf(m.command()))
+		m.do("POST", "/v1/batch", apitest.BatchOf(m.command(), m.command()))
+	}}, req)
+
+	c.read(t, bufio.NewReader(answer.Body), math.MaxInt)
+	if len(c.seen) == 0 {
+		t.Fatalf("the load gave %d and no complete copy", answer.Code)
+	}
+	m.check(t, c)
 }
 
 func (m *valuesModel) principal() string {
