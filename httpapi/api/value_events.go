@@ -84,7 +84,7 @@ func joinParts(id string, parts []valuePart) ValueChange {
 }
 
 // decodeValueEvent decodes a ValueEvent. It reads the first pairs by hand, as long as they are text in the form that nodes write.
-// That takes a third of the time. The library decodes all the rest.
+// That saves the reflection, which took most of a large load. The library decodes all the rest.
 func decodeValueEvent(text []byte) (valuePart, error) {
 	var part valuePart
 	for _, head := range []string{`{"put":[`, `{"reset":true,"put":[`} {
