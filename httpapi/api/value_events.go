@@ -5,6 +5,7 @@ import (
 	"encoding/json/jsontext"
 	"fmt"
 	"strconv"
+	"strings"
 	"unicode/utf8"
 )
 
@@ -125,10 +126,21 @@ func cutPairs(text []byte) (values []Value, rest []byte) {
 		in.skip(",")
 		text = in.rest
 
-		all := string(key) + string(value) + string(etag) // one allocation for the three
-		valueEnd := len(key) + len(value)
-		values = append(values, Value{Key: all[:len(key)], Value: all[len(key):valueEnd], ETag: all[valueEnd:], TTL: ttl})
+		values = append(values, newValue(key, value, etag, ttl))
 	}
+}
+
+// newValue copies its three texts in one allocation.
+func newValue(key, value, etag []byte, ttl uint64) Value {
+	var joined strings.Builder
+	joined.Grow(len(key) + len(value) + len(etag))
+	joined.Write(key)
+	joined.Write(value)
+	joined.Write(etag)
+
+	all := joined.String()
+	valueEnd := len(key) + len(value)
+	return Value{Key: all[:len(key)], Value: all[len(key):valueEnd], ETag: all[valueEnd:], TTL: ttl}
 }
 
 // pairScanner reads the fields of one pair. ok turns false at anything unexpected.
