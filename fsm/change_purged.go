@@ -3,11 +3,12 @@ package fsm
 import (
 	"slices"
 
+	"todod/fsm/internal/rule"
 	"todod/fsm/todo"
 )
 
 // Change rows and the results of idempotency keys keep the text of a to-do that was deleted permanently. This file hides that
-// text when they are read, so a purge rewrites no row.
+// text when they are read, so a purge rewrites no row. A value that has expired counts as deleted permanently.
 
 // IsRecent reports whether a change is at most a minute old at now. Both times are Unix ms. Readers get a recent change whole,
 // so a watcher that keeps up misses no value. A change far ahead of now stems from a wrong clock, and is not recent.
@@ -21,10 +22,16 @@ func isLeftOut(item todo.Item) bool { return item.Kind == leftOut }
 // purgeFinder tells which to-dos of one state were deleted permanently, alone, with their list or with the trash.
 type purgeFinder struct {
 	rows       rows
-	hid        bool                 // hidePurged has hidden an item
+	hidden     []hiddenItem         // by hidePurged
 	hasGarbage bool                 // some rows wait to be swept
 	numsByName map[string][]uint64  // cache for namesakes
 	renamed    map[uint64]listNames // cache for renamedLists
+}
+
+// hiddenItem is an item that hidePurged has hidden. Of its entry, it has only the ID and the key.
+type hiddenItem struct {
+	rev  uint64
+	item todo.Item
 }
 
 func newPurgeFinder(state rows, m *meta) *purgeFinder {
@@ -39,27 +46,25 @@ func (p *purgeFinder) hidePurged(c *Change, now int64) {
 	}
 	for i := range c.Items {
 		item := &c.Items[i]
-		if item.Kind == todo.Delete || item.Kind == todo.Purge || !hasLastingText(item) || !p.isPurged(c, i) {
+		if item.Kind == todo.Delete || item.Kind == todo.Purge || item.Entry.ID == wholeList || !p.isPurged(c, i) {
 			continue
 		}
-		p.hid = true
+
+		onlyKey := (&todo.More{UID: item.Entry.More.Get().UID}).Normalized()
+		hidden := hiddenItem{c.Rev, *item}
+		hidden.item.Entry = todo.Entry{ID: item.Entry.ID, More: onlyKey}
+		p.hidden = append(p.hidden, hidden)
 		if item.Kind != todo.Move {
 			*item = todo.Item{Kind: leftOut}
 			continue
 		}
 
-		onlyKey := &todo.More{UID: item.Entry.More.Get().UID}
-		deleted := todo.Entry{ID: item.Origin.ID, More: onlyKey.Normalized()}
+		deleted := todo.Entry{ID: item.Origin.ID, More: onlyKey}
 		*item = todo.Item{Kind: todo.Delete, List: item.Origin.List, Entry: deleted, Changed: true}
 		if c.audience != nil {
 			c.audience.lists[i] = itemLists{list: c.audience.lists[i].origin}
 		}
 	}
-}
-
-// hasLastingText reports whether an item has a to-do without a lifetime. Nobody has asked to hide a value that merely expired.
-func hasLastingText(item *todo.Item) bool {
-	return item.Entry.ID != wholeList && item.Entry.More.Get().TTL == 0
 }
 
 // isPurged reports whether the to-do of item i of a change was deleted permanently.
@@ -145,8 +150,12 @@ func (p *purgeFinder) renamedLists() map[uint64]listNames {
 func (r *Replica) namesPurged(res *Result, sender *actor) bool {
 	finder := newPurgeFinder(r.rows(), &r.meta)
 	return slices.ContainsFunc(res.Items, func(item todo.Item) bool {
+		hasLifetime := item.Entry.More.Get().TTL != 0
+		if item.Entry.ID == wholeList || hasLifetime && !r.follows(rule.RetriesHideExpired) {
+			return false
+		}
 		storedName, _ := sender.resolveList(item.List)
-		return hasLastingText(&item) && finder.isPurgedByName(storedName, res.Rev, &item.Entry)
+		return finder.isPurgedByName(storedName, res.Rev, &item.Entry)
 	})
 }
 

@@ -7,7 +7,10 @@ import (
 	"testing"
 	"time"
 
+	"todod/fsm"
+	"todod/fsm/todo"
 	"todod/httpapi/internal/apitest"
+	"todod/server"
 )
 
 const overAMinute = 61 * time.Second
@@ -63,14 +66,76 @@ func TestPurgedValueIsReadableForAMinute(t *testing.T) {
 	})
 }
 
-func TestEventsKeepTrashedAndShortLivedValues(t *testing.T) {
+func TestEventsKeepTrashedAndLivingValues(t *testing.T) {
 	apitest.InHousehold(t, func(h *apitest.Household) {
 		h.Must("ann", "PUT", "/v1/lists/l/values/lock?ttl=1h", "holder")
-		h.Must("ann", "DELETE", "/v1/lists/l/values/lock?purge=true", "")
 		h.Must("ann", "PUT", "/v1/lists/l/values/trashed", "old")
 		h.Must("ann", "DELETE", "/v1/lists/l/values/trashed", "")
 		h.Pass(overAMinute)
-		h.WantEvents("all lists", h.As("ann", "GET", "/v1/events?since=0", "").Body, "add l lock; delete l; purge l; add l trashed; delete l")
+		h.WantEvents("all lists", h.As("ann", "GET", "/v1/events?since=0", "").Body, "add l lock; add l trashed; delete l")
+	})
+}
+
+func TestValueWithALifetimeIsHiddenAMinuteAfterItsEnd(t *testing.T) {
+	const path = "/v1/lists/l/values/token"
+	for name, end := range map[string]func(h *apitest.Household){
+		"purged":  func(h *apitest.Household) { h.Must("ann", "DELETE", path+"?purge=true", "") },
+		"expired": expireToken,
+	} {
+		apitest.InHousehold(t, func(h *apitest.Household) {
+			h.Script("share l")
+			atRev := path + "?owner=ann&rev=" + h.Must("ann", "PUT", path+"?ttl=1h", "hunter2").Header.Get("Todod-Rev")
+			end(h)
+			h.As("bob", "GET", atRev, "").Want(http.StatusOK, "hunter2")
+
+			h.Pass(overAMinute)
+			h.As("bob", "GET", atRev, "").Want(http.StatusNotFound, "")
+			events := h.As("bob", "GET", "/v1/events?since=0", "").Body
+			if strings.Contains(events, "hunter2") || !strings.Contains(events, `"op":"delete"`) {
+				t.Errorf("%s: the events are %s, want the delete without the value", name, events)
+			}
+		})
+	}
+}
+
+// expireToken sends the command with which the leader ends the lifetime of Ann's first value.
+func expireToken(h *apitest.Household) {
+	expiry := apitest.One(todo.Op{Kind: todo.Expire, List: "l", ID: 1})
+	if _, err := h.Node.Write(h.T.Context(), expiry, server.WriteOptions{Principal: fsm.HashSecret("ann")}); err != nil {
+		h.T.Fatal(err)
+	}
+}
+
+func TestRetryGetsNoPurgedValueFromVersion10(t *testing.T) {
+	for version, wantsText := range map[uint64]bool{9: true, 10: false} {
+		apitest.InOldHousehold(t, version, func(h *apitest.Household) {
+			edit := func() string {
+				return h.As("ann", "PATCH", "/v1/lists/l/entries/1", `{"priority":1}`, "Idempotency-Key: the-key-of-the-edit").Body
+			}
+			h.Must("ann", "PUT", "/v1/lists/l/values/token?ttl=1h", "hunter2")
+			edit()
+			h.Script("erase l 1")
+			h.Pass(overAMinute)
+			if got := edit(); strings.Contains(got, "hunter2") != wantsText {
+				t.Errorf("at version %d the retry gets %q, want the value: %v", version, got, wantsText)
+			}
+		})
+	}
+}
+
+func TestStreamResetsOnlyForAHiddenKeyThatItWatches(t *testing.T) {
+	apitest.InHousehold(t, func(h *apitest.Household) {
+		first := h.Must("ann", "PUT", "/v1/lists/app/values/db/a", "1")
+		target := "/v1/lists/app/watch?since=" + strings.Trim(first.Header.Get("Etag"), `"`)
+		h.Must("ann", "PUT", "/v1/lists/app/values/locks/x?ttl=1h", "secret")
+		h.Must("ann", "POST", "/v1/batch", apitest.BatchOf(
+			`{"op":"put","list":"app","key":"db/b","value":"2"}`, `{"op":"put","list":"other","key":"db/b","value":"secret"}`))
+		h.Must("ann", "DELETE", "/v1/lists/app/values/locks/x?purge=true", "")
+		h.Must("ann", "DELETE", "/v1/lists/other/values/db/b?purge=true", "")
+		h.Pass(overAMinute)
+
+		wantValues(h, "another prefix", h.Open("ann", "GET", target+"&prefix=db/", ""), "db/b=2")
+		wantValues(h, "the key's prefix", h.Open("ann", "GET", target+"&prefix=locks/", ""), "reset")
 	})
 }
 

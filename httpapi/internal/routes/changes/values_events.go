@@ -95,7 +95,7 @@ func (f *follower) changedValues(view *fsm.View, limit int) (part valueEvent, ok
 		size = loadCatchUpRead
 	}
 	changes, readRev, ok := f.changes.Changes(view, f.sentRev, limit, size)
-	if !ok || f.changes.HidPurged() { // a batch without its hidden items would give a state that never existed
+	if !ok || f.changes.HidKey(view, f.keys.has) { // a batch without its hidden items would give a state that never existed
 		return part, false
 	}
 
