@@ -136,6 +136,35 @@ func TestTargetsAreKeptOrRemovedAfterAReset(t *testing.T) {
 	waitFor(t, "false,false", func() string { return eve.eval(targets) })
 }
 
+func TestTargetsAreShownAfterAChangeOfPassword(t *testing.T) {
+	t.Parallel()
+	nodes := start(t, 1)
+	eve := withAccounts(t, nodes)["eve"]
+	for _, name := range []string{"mine", "evil"} {
+		eve.send("POST", "/v1/reminders/targets", `{"kind":"webhook","address":"http://`+nodes[0].HTTP+`/hooks/`+name+`"}`)
+	}
+	const allTargets = `fetch("/v1/reminders").then((r) => r.json()).then((all) => all.targets`
+	id := eve.eval(allTargets + `.find((t) => t.address.endsWith("evil")).id)`)
+	eve.send("PUT", "/v1/reminders/targets/"+id+"/changes", `{"lists":[]}`)
+
+	eve.visit("/settings/account")
+	eve.wait(`document.querySelector('[autocomplete="new-password"]') !== null`)
+	eve.tapOn(`[autocomplete="current-password"]`)
+	eve.write(password)
+	eve.tapOn(`[autocomplete="new-password"]`)
+	eve.write("four other words here")
+	eve.keys(kb.Enter)
+	const card = ".settings .unconfirmed-targets"
+	eve.waitText(card, "You have changed your password")
+	eve.waitText(card, "Gets no changes until you keep it")
+	eve.saveScreenshot("card")
+
+	eve.tapOn(card + ` [aria-label^="Remove: "][aria-label$="evil)"]`)
+	eve.wait(`document.querySelectorAll("` + card + ` .target").length === 1`)
+	eve.tapOn(card + ` [aria-label^="Keep: "][aria-label$="mine)"]`)
+	waitFor(t, "false", func() string { return eve.eval(allTargets + `.map((t) => Boolean(t.needs_review)))`) })
+}
+
 func TestPNGLosesItsLocation(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]

@@ -35,7 +35,8 @@ function describe(c: Credential): string {
 function limitsOf(c: Credential): string[] {
   const end = c.ends ? t.until(fullDay(dayAt(c.ends))) : t.untilIdle;
   if (c.purpose) return [t.purposes[c.purpose], end];
-  const lists = c.lists ? t.onlyLists(c.lists.map(listTitle).join(", ")) : t.allLists;
+  const scope = c.lists?.length ? t.onlyLists(c.lists.map(listTitle).join(", ")) : t.noLists;
+  const lists = c.lists ? scope : t.allLists;
   return c.read_only ? [lists, t.onlyReads, end] : [lists, end];
 }
 

@@ -1,23 +1,29 @@
-// The card on Today with which the user keeps or removes their reminder targets after a reset of their password.
+// The card with which the user keeps or removes their reminder targets after a change or a reset of their password.
 
 import { each, effect, h, signal, untrack } from "../base/view.ts";
 import { me, readPeople } from "../data/accounts.ts";
 import { todayCards } from "../ui/dock.ts";
 import { send, task } from "./controls.ts";
-import { nameOf, type Target } from "./reminders.ts";
+import { isPaused, nameOf, type Target, waitsToBeKept } from "./reminders.ts";
+import { dayAndTime } from "./settings.ts";
 import "./first_steps.css";
 
 const text = TEXTS("reminders");
 
-/** showUnconfirmedTargets adds the card. It shows until each target is kept or removed, on any device. */
+/** showUnconfirmedTargets adds the card to Today. */
 export function showUnconfirmedTargets(): void {
+  todayCards.append(targetsCard());
+}
+
+/** targetsCard returns the card. It shows until each target is kept or removed, on any device. */
+export function targetsCard(): HTMLElement {
   const targets = signal<Target[]>([]);
   const job = task();
   let reads = 0;
   const load = async (): Promise<void> => {
     const read = ++reads;
     const all = await send<{ targets: Target[] }>("GET", "/v1/reminders");
-    if (read === reads) targets.set(all.targets.filter((target) => target.unconfirmed));
+    if (read === reads) targets.set(all.targets.filter(waitsToBeKept));
   };
   effect(() => void (me()?.unconfirmed_targets ? untrack(load).catch(() => {}) : targets.set([])));
 
@@ -32,7 +38,9 @@ export function showUnconfirmedTargets(): void {
       return h("button", props, label);
     };
     const buttons = [button("main", text.keep, "POST", "/keep"), button("plain", text.remove, "DELETE", "")];
-    return h("div", { class: "target" }, h("b", {}, nameOf(target)), ...buttons);
+    const added = h("small", {}, text.added(dayAndTime(target.since)));
+    const paused = isPaused(target) && h("small", {}, text.changesPaused);
+    return h("div", { class: "target" }, h("b", {}, nameOf(target)), added, paused, ...buttons);
   };
   const rows = h("div");
   each(
@@ -42,5 +50,6 @@ export function showUnconfirmedTargets(): void {
     (target) => ({ node: row(target), update() {} }),
   );
   const props = { class: "welcome unconfirmed-targets", hidden: () => targets().length === 0 };
-  todayCards.append(h("div", props, h("p", { role: "status" }, text.afterReset), rows, job.error));
+  const why = (): string => (targets().some((target) => target.unconfirmed) ? text.afterReset : text.afterNewPassword);
+  return h("div", props, h("p", { role: "status" }, why), rows, job.error);
 }
