@@ -24,7 +24,7 @@ func (a *App) UseAccountZone(ctx context.Context, c *api.Client) {
 	saved, _ := ReadState[accountZones](file) // a damaged file knows no zone
 	name := saved[contact]
 
-	ctx, cancel := context.WithTimeout(ctx, ContactTimeout)
+	ctx, cancel := context.WithTimeout(ctx, min(ContactTimeout, a.Timeout))
 	defer cancel()
 	if current, err := c.TimeZone(ctx, StaleRead); err == nil && current != name {
 		name = current

@@ -28,8 +28,10 @@ func TestUseAccountZone(t *testing.T) {
 	defer client.Close()
 
 	env := map[string]string{"XDG_STATE_HOME": t.TempDir()}
+	timeout := time.Minute
 	zoneOn := func(system *time.Location) string {
 		a := &App{Env: func(name string) string { return env[name] }}
+		a.Timeout = timeout
 		a.Now = func() time.Time { return time.Date(2131, time.January, 7, 12, 0, 0, 0, system) }
 		a.UseAccountZone(t.Context(), client)
 		if a.AccountZone == nil {
@@ -50,6 +52,7 @@ func TestUseAccountZone(t *testing.T) {
 		t.Errorf("a system in UTC gave %q, want Asia/Tokyo", got)
 	}
 	node.Close()
+	timeout = time.Millisecond
 	if got := zoneOn(time.UTC); got != "Asia/Tokyo" {
 		t.Errorf("without a node the zone is %q, want Asia/Tokyo from the last contact", got)
 	}
