@@ -147,7 +147,7 @@ func TestTargetsAreShownAfterAChangeOfPassword(t *testing.T) {
 	id := eve.eval(allTargets + `.find((t) => t.address.endsWith("evil")).id)`)
 	eve.send("PUT", "/v1/reminders/targets/"+id+"/changes", `{"lists":[]}`)
 
-	eve.visit("/settings/account")
+	eve.visit("/account")
 	eve.wait(`document.querySelector('[autocomplete="new-password"]') !== null`)
 	eve.tapOn(`[autocomplete="current-password"]`)
 	eve.write(password)
