@@ -141,6 +141,10 @@ func (d *day) bulk() {
 	if fmt.Sprint(spared.IDs, spared.Kept) != "[] [3]" {
 		d.t.Errorf("the delete gave %+v, want that it keeps 3", spared)
 	}
+	move := fmt.Sprintf(`{"filter":"id=3","op":"move","to":%q,"dry_run":true}`, d.list("other"))
+	if plan := decoded[api.BulkResult](d.walk, d.sendOK("POST", d.path("shop", "/bulk"), move)); plan.Subtasks != 1 {
+		d.t.Errorf("the move gave %+v, want that 1 subtask goes along", plan)
+	}
 	d.sendOK("POST", d.path("shop", "/bulk"), `{"filter":"Milk","op":"patch","done":false}`)
 
 	d.wantTitles(shop, "Clean the kitchen", "Bins out", "Milk", "Six eggs", "Flour")

@@ -9,13 +9,13 @@ import (
 	"todod/httpapi/api"
 )
 
-// PlanDelete asks the node which to-dos a delete by filter would remove, and which done ones it would keep.
+// PlanDelete asks the node which to-dos a delete by filter would remove, and which ones it would keep.
 func PlanDelete(ctx context.Context, c *api.Client, list, filter, zone string) (api.BulkResult, error) {
 	res, _, err := c.Bulk(ctx, list, api.Bulk{Filter: filter, Op: "delete", DryRun: true}, api.WriteOptions{TZ: zone})
 	return res, err
 }
 
-// RemarkKept names the done to-dos that a delete spares, if there are any.
+// RemarkKept names the to-dos that a delete spares, if there are any.
 func RemarkKept(cmd *cobra.Command, list string, kept []uint64) {
 	if len(kept) > 0 {
 		terminal.PrintHint(cmd,

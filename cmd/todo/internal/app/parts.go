@@ -16,13 +16,13 @@ import (
 const maxBatchBody = 900 << 10
 
 // SendInParts sends commands in as few batches as fit, so that a watcher gets a few commands as one change. It returns
-// the revs of the parts that changed something, also after a failure. idempotencyKey may be "".
-func SendInParts(ctx context.Context, c *api.Client, commands []api.Command, idempotencyKey string) ([]uint64, error) {
+// the revs of the parts that changed something, also after a failure. The idempotency key of whole may be "".
+func SendInParts(ctx context.Context, c *api.Client, commands []api.Command, whole api.WriteOptions) ([]uint64, error) {
 	var revs []uint64
 	for count := fittingCommands(commands); len(commands) > 0; {
-		var opt api.WriteOptions
-		if idempotencyKey != "" { // each batch needs its own
-			opt.Key = fmt.Sprintf("%x-%d-%d", sha256.Sum256([]byte(idempotencyKey)), len(commands), count)
+		opt := whole
+		if whole.Key != "" { // each batch needs its own
+			opt.Key = fmt.Sprintf("%x-%d-%d", sha256.Sum256([]byte(whole.Key)), len(commands), count)
 		}
 
 		_, meta, err := c.Batch(ctx, api.Batch{Commands: commands[:count]}, opt)

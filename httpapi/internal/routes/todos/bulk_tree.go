@@ -24,12 +24,12 @@ func newMatchTree(view *server.Reading, list string, matches []todo.Entry) *matc
 	return t
 }
 
-// spareOpenWork takes the done matches that open work or a program needs out of t.chosen. It returns the IDs of those that stay.
+// spareOpenWork takes the matches that open work or a program needs out of t.chosen. It returns the IDs of those that stay.
 func (t *matchTree) spareOpenWork(matches []todo.Entry) (kept []uint64) {
 	var needed []*todo.Entry
 	for i := range matches {
 		e := &matches[i]
-		if e.Done && (t.hasOpenWorkBelow(e.ID) || t.hasAncestor(e, isOpenRepeat) || t.isSparedValue(e.ID)) {
+		if t.isNeeded(e) {
 			needed = append(needed, e)
 		}
 	}
@@ -42,6 +42,22 @@ func (t *matchTree) spareOpenWork(matches []todo.Entry) (kept []uint64) {
 		}
 	}
 	return kept
+}
+
+// isNeeded reports whether a delete must leave a match.
+func (t *matchTree) isNeeded(e *todo.Entry) bool {
+	if t.hasOpenWorkBelow(e.ID) {
+		return true
+	}
+	return e.Done && (t.hasAncestor(e, isOpenRepeat) || t.isSparedValue(e.ID))
+}
+
+// countBelow returns the number of subtasks of an entry, at any depth.
+func (t *matchTree) countBelow(id uint64) (count int) {
+	for _, subtaskID := range t.view.Subtasks(t.list, id) {
+		count += 1 + t.countBelow(subtaskID)
+	}
+	return count
 }
 
 // isSparedValue reports whether an entry is a value that the delete must leave.

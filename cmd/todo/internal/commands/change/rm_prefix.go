@@ -30,15 +30,14 @@ var errTrashTooSmall = &cli.Error{Code: cli.Conflict, Err: errors.New(
 	"nothing was deleted, because the trash holds only 100,000 keys and 256 MiB of values: " +
 		"use a longer prefix, or delete them permanently with --purge")}
 
+var errNewSubtask = &cli.Error{Code: cli.Conflict, Err: errors.New("the subtasks of a key have just changed: run the command again")}
+
 // removePrefix deletes the keys that begin with --prefix. It reads them first, so it ends even if a program keeps adding keys.
 func removePrefix(ctx context.Context, c *api.Client, r prefixRemoval, args []string, opt api.WriteOptions) error {
 	if err := r.readCommandLine(args, opt); err != nil {
 		return err
 	}
 	r.app.ChangedList = r.list
-	if _, _, err := c.List(ctx, r.list, api.ReadOptions{}); err != nil { // a missing list would look like an empty one
-		return err
-	}
 
 	plan, err := r.plan(ctx, c, nil)
 	if err != nil {
@@ -131,7 +130,10 @@ func (r *prefixRemoval) send(ctx context.Context, c *api.Client, plan prefixPlan
 	for i, id := range plan.roots {
 		deletes[i] = api.Command{Op: "delete", List: r.list, ID: id, MissingOK: true, Purge: r.purge}
 	}
-	revs, err := app.SendInParts(ctx, c, deletes, "")
+	revs, err := app.SendInParts(ctx, c, deletes, api.WriteOptions{SubtasksAsOf: plan.rev})
+	if errors.Is(err, api.CodePrecondition) {
+		err = errNewSubtask
+	}
 
 	advice := "run the command again"
 	switch {

@@ -15,6 +15,7 @@ type prefixPlan struct {
 	needed  []string // kept, because they have open subtasks that are not selected
 	changed []string // kept, because the question did not show them as they are now
 
+	rev      uint64            // of the cluster, before the keys were read
 	roots    []uint64          // the IDs of the deleted keys that do not go along with another one
 	etags    map[string]string // of the deleted keys
 	subtasks int               // the done subtasks that go along without being selected
@@ -79,6 +80,10 @@ func (t planTree) spareOpenWork() {
 // planPrefix reads the keys with a prefix, and decides which of them to delete. If shown is not nil, it selects only the
 // keys that have their ETag from there.
 func planPrefix(ctx context.Context, c *api.Client, list, prefix string, shown map[string]string) (prefixPlan, error) {
+	_, before, err := c.List(ctx, list, api.ReadOptions{}) // a missing list would look like an empty one
+	if err != nil {
+		return prefixPlan{}, err
+	}
 	matches, tree, err := readPrefixTree(ctx, c, list, prefix)
 	if err != nil {
 		return prefixPlan{}, err
@@ -88,7 +93,7 @@ func planPrefix(ctx context.Context, c *api.Client, list, prefix string, shown m
 	}
 	tree.spareOpenWork()
 
-	plan := prefixPlan{deleted: []string{}, etags: map[string]string{}}
+	plan := prefixPlan{rev: before.Index, deleted: []string{}, etags: map[string]string{}}
 	for _, n := range matches {
 		goesAlong := tree.goesAlong(n)
 		switch {

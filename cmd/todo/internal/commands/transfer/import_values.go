@@ -48,7 +48,7 @@ func importValues(
 		return printReport(a, cmd, report, false)
 	}
 
-	revs, err := app.SendInParts(ctx, c, writes, flags.Key)
+	revs, err := app.SendInParts(ctx, c, writes, api.WriteOptions{Key: flags.Key})
 	if len(revs) > 0 {
 		report.Revs = revs
 		report.Rev = revs[len(revs)-1]
