@@ -9,6 +9,15 @@ import (
 
 // A table without headings would lose its first to-do, if a word in that row passed for a heading.
 
+// emptyHeader returns the header for a table that has none. It is as wide as the widest of the first rows.
+func emptyHeader(first []row) row {
+	width := 0
+	for _, r := range first {
+		width = max(width, len(r.cells))
+	}
+	return row{line: first[0].line, cells: make([]string, min(width, maxCells))}
+}
+
 // mayBeToDo reports whether a header has a date, or no known heading but a word such as "Done".
 func mayBeToDo(header row) bool {
 	isDoneWord := func(cell string) bool { return intake.Among(doneWords, foldHeading(cell)) }

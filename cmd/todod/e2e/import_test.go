@@ -47,6 +47,9 @@ func (d *day) importsOfOtherFiles() {
 		if r := d.importFile(path+"dry_run=true&overwrite=true", "- [ ] Pack"); r.Changed != 1 {
 			d.t.Errorf("with overwrite: %+v", r)
 		}
+		if r := d.importFile(path+"dry_run=true&no_headings=true&map=%231=title", "Tea,1\nRice,2\n"); r.Added != 2 {
+			d.t.Errorf("without headings: %+v", r)
+		}
 		d.sendOK("PATCH", "/v1/preferences", `{"default_remind":"-PT5M"}`)
 		timed := "Task,Due\nTrain,2086-03-04 09:00\n"
 		if r := d.importFile(path+"dry_run=true&default_reminder=true", timed); r.DefaultReminders != 1 {

@@ -65,3 +65,21 @@ func TestUndoOfARetriedImport(t *testing.T) {
 	b.waitStored("house", "title", "Paint")
 	b.saveAtBothWidths("part")
 }
+
+func TestImportKeepsTheFirstRowOfATableWithoutHeadings(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	b := open(t, node, "/settings/import")
+	b.waitText(".import", "Choose a file")
+	b.dropFile("Shop.csv", "Buy milk,2431-02-01\nBuy bread,2431-02-02\nCall Ann,\n")
+	b.waitText(".import", "No column clearly holds the titles")
+	b.pick(`.mapping [name="Buy milk"]`, "title")
+	b.waitText(".import", "Import 2 to-dos")
+
+	b.click(`[name="no-headings"]`)
+	b.waitText(".read", "Buy milk")
+	b.pick(`.mapping [name="#2"]`, "date")
+	b.waitText(".read", "2431")
+	b.press("Import 3 to-dos")
+	b.waitText(".import", "Imported: 3 new")
+}

@@ -48,3 +48,18 @@ func TestColumnMappedToUIDIdentifiesItsRow(t *testing.T) {
 	wantImport(w, "", "ID,Task\n1,Trip\n", "1 0 0 0 0", "Trip")
 	wantImport(w, "", "ID,Task\n1,Tax\n", "1 0 0 0 0", "Trip / Tax")
 }
+
+func TestTableWithoutHeadingsKeepsItsFirstRow(t *testing.T) {
+	const columns = "map=%231=title&map=%232=date"
+	const all = "Buy milk 2431-02-01 / Task 2431-02-02 / Call Ann"
+	for _, separator := range []string{",", ";", "\t"} {
+		w := apitest.NewWorld(t)
+		file := strings.ReplaceAll("Buy milk,2431-02-01\nTask,2431-02-02\nCall Ann,\n", ",", separator)
+		for _, counts := range []string{"3 0 0 0 0", "0 0 3 0 0"} {
+			if r := wantImport(w, "no_headings=true&"+columns, file, counts, all); r.Remarks != nil {
+				t.Errorf("%q gave the remarks %q, want none", file, r.Remarks)
+			}
+		}
+	}
+	wantImport(apitest.NewWorld(t), columns, "What,When\nCall Ann,\n", "1 0 0 0 0", "Call Ann")
+}

@@ -128,6 +128,25 @@ function mapColumn(key: string, field: string): void {
   void job.preview({ map: Object.fromEntries([...others, [key, field]]) });
 }
 
+/** keepFirstRow says whether the first row is a to-do. The columns then have no names, so their places keep the fields. */
+function keepFirstRow(noHeadings: boolean): void {
+  const chosen = job.columns().filter((c) => noHeadings && c.position && c.field);
+  void job.preview({ noHeadings, map: Object.fromEntries(chosen.map((c) => [`#${c.position}`, c.field ?? ""])) });
+}
+
+/** firstRowChoice is offered for the table of an unknown program. */
+function firstRowChoice(): HTMLElement {
+  const box = h("input", {
+    type: "checkbox",
+    name: "no-headings",
+    checked: job.choices().noHeadings ?? false,
+    onchange: () => keepFirstRow(box.checked),
+  });
+  const field = h("label", { class: "check" }, box, h("span", {}, text.noHeadings));
+  hideWhen(field, () => Boolean(job.result().report?.program) || job.result().report?.format === "json");
+  return field;
+}
+
 function columnMenus(): HTMLElement {
   const keyOf = (c: ImportColumn) => job.columnKey(c, job.columns());
   const mappable = () => [
@@ -135,7 +154,8 @@ function columnMenus(): HTMLElement {
   ];
   const rows = h("ul", { class: "mapping" });
   each(rows, mappable, keyOf, (column) => {
-    const [key, name] = [keyOf(column), column.name || text.column(column.position ?? 0)];
+    const key = keyOf(column);
+    const name = /^(#\d+)?$/.test(column.name) ? text.column(column.position ?? 0) : column.name;
     const select = choice(key, Object.entries(text.fields), "", (field) => mapColumn(key, field));
     select.ariaLabel = name;
     const update = ({ field = "" }: ImportColumn) => {
@@ -153,7 +173,13 @@ function columnMenus(): HTMLElement {
       update,
     };
   });
-  return h("div", { class: "stack", hidden: () => mappable().length === 0 }, h("h3", {}, text.columns), rows);
+  return h(
+    "div",
+    { class: "stack", hidden: () => mappable().length === 0 },
+    h("h3", {}, text.columns),
+    firstRowChoice(),
+    rows,
+  );
 }
 
 /** whenResult fills an element from the newest result. */
