@@ -151,6 +151,7 @@ func TestE2EKV(t *testing.T) {
 	t.Run("SameKeyTwice", c.testSameKeyTwice)
 	t.Run("DeleteSparesToDos", c.testDeleteSparesToDos)
 	t.Run("DeletePrefix", c.testDeletePrefix)
+	t.Run("DeletePrefixKeepsOpenWork", c.testDeletePrefixKeepsOpenWork)
 	t.Run("Errors", c.testErrors)
 }
 
@@ -325,6 +326,29 @@ func (c *kvCluster) testDeletePrefix(t *testing.T) {
 	must(t, s.DeletePrefix(t.Context(), "k/"))
 	if left, err := s.List(t.Context(), ""); !maps.Equal(left, map[string]string{"k": "stays"}) {
 		t.Errorf("%d keys are left, want only k: %v", len(left), err)
+	}
+}
+
+// The keys get the IDs 1 to 3. Only the first has open work below it that the prefix does not find.
+func (c *kvCluster) testDeletePrefixKeepsOpenWork(t *testing.T) {
+	client := c.client(t, c.send)
+	s := kv.New(client, listOf(t))
+	must(t, s.Commit(t.Context(), kv.Put("k/open", "1"), kv.Put("k/done", "2"), kv.Put("k/found", "3")))
+	for _, subtask := range []api.NewEntry{
+		{Title: "Plan", Done: true, More: api.More{Parent: 1}},
+		{Title: "My step", More: api.More{Parent: 4}},
+		{Title: "Finished", Done: true, More: api.More{Parent: 2}},
+		{Title: "Part", More: api.More{Parent: 3, UID: "k/part"}},
+	} {
+		_, _, err := client.AddEntry(t.Context(), listOf(t), subtask, api.WriteOptions{})
+		must(t, err)
+	}
+
+	if err := s.DeletePrefix(t.Context(), "k/"); err == nil || !strings.Contains(err.Error(), `"k/open" were kept`) {
+		t.Errorf("DeletePrefix gave %v, want an error that names k/open", err)
+	}
+	if list, _, err := client.List(t.Context(), listOf(t), api.ReadOptions{}); list.Entries != 3 {
+		t.Errorf("%d to-dos are left, want k/open with its two subtasks: %v", list.Entries, err)
 	}
 }
 

@@ -51,6 +51,11 @@ const maxSteps = 1000
 // Commit applies all steps in their order, or none. It fails with [ErrChanged] if an [If] does not hold.
 // It takes up to 1,000 steps and 2 MiB.
 func (s *Store) Commit(ctx context.Context, ops ...Op) error {
+	return s.commitAsOf(ctx, 0, ops)
+}
+
+// commitAsOf is Commit with a rev for [api.WriteOptions.SubtasksAsOf].
+func (s *Store) commitAsOf(ctx context.Context, rev uint64, ops []Op) error {
 	if len(ops) == 0 {
 		return nil
 	}
@@ -62,11 +67,13 @@ func (s *Store) Commit(ctx context.Context, ops ...Op) error {
 			return storeError(err)
 		}
 	}
-	return storeError(s.commit(ctx, ops))
+	return storeError(s.sendBatch(ctx, ops, rev))
 }
 
 // commit sends steps as one batch. Its error is that of the client.
-func (s *Store) commit(ctx context.Context, ops []Op) error {
+func (s *Store) commit(ctx context.Context, ops []Op) error { return s.sendBatch(ctx, ops, 0) }
+
+func (s *Store) sendBatch(ctx context.Context, ops []Op, subtasksAsOf uint64) error {
 	commands := make([]api.Command, len(ops))
 	for i := range ops {
 		commands[i] = ops[i].command
@@ -75,7 +82,7 @@ func (s *Store) commit(ctx context.Context, ops []Op) error {
 		}
 		commands[i].List = s.list
 	}
-	_, err := s.client.Apply(ctx, api.Batch{Commands: commands}, api.WriteOptions{TrashToDos: true})
+	_, err := s.client.Apply(ctx, api.Batch{Commands: commands}, api.WriteOptions{TrashToDos: true, SubtasksAsOf: subtasksAsOf})
 	return err
 }
 
@@ -97,39 +104,4 @@ func (s *Store) Update(ctx context.Context, key string, change func(old string) 
 			return err
 		}
 	}
-}
-
-// A part of DeletePrefix stays well below the limits of Commit, which also count the deleted values.
-const (
-	maxPartKeys  = 500
-	maxPartBytes = 256 << 10
-)
-
-// DeletePrefix deletes all keys that begin with a prefix, permanently and as [Store.Delete] does. It refuses an empty prefix.
-//
-// It works in parts, so it takes any number of keys but is not atomic. Readers can see some keys gone and others not, and a
-// key that is put meanwhile may stay. After an error, call it again to delete the rest.
-func (s *Store) DeletePrefix(ctx context.Context, prefix string) error {
-	if prefix == "" {
-		return errors.New("the prefix must not be empty, because that would delete all keys: name the beginning of the keys")
-	}
-
-	var part []Op
-	partBytes := 0
-	for found, err := range s.client.AllKeys(ctx, s.list, prefix, api.ReadOptions{}) {
-		if err != nil {
-			return readError(err)
-		}
-		part = append(part, Delete(found.UID))
-		partBytes += len(found.Title) + len(found.Notes)
-		if len(part) < maxPartKeys && partBytes < maxPartBytes {
-			continue
-		}
-		if err := s.Commit(ctx, part...); err != nil {
-			return err
-		}
-		part = part[:0]
-		partBytes = 0
-	}
-	return s.Commit(ctx, part...)
 }
