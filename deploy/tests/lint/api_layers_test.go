@@ -23,7 +23,7 @@ var apiImports = map[string][]string{
 	apiWeb:     {apiScan},
 	apiHarness: {apiWeb},
 
-	apiFeature + "transfer": {apiFeature + "lists", apiFeature + "comments"},
+	apiFeature + "transfer": {apiFeature + "lists", apiFeature + "comments", apiFeature + "accounts"},
 	apiFeature + "webpage":  {apiFeature + "accounts", apiFeature + "lists"},
 }
 

@@ -35,7 +35,7 @@ func TestDeleteByFilterOrPrefixKeepsASubtaskThatIsAddedMeanwhile(t *testing.T) {
 		{"DELETE", "/v1/lists/bob/values?prefix=gh-&purge=true", ""},
 	}
 	for _, request := range requests {
-		for isDone, want := range map[bool]string{false: "[2] [1]", true: "[1 2] []"} {
+		for want, isDone := range map[string]bool{"[2] [1]": false, "[1 2] []": true} {
 			step := todo.Fields{Title: "My step", Done: isDone, More: &todo.More{Parent: 1}}
 			w := apitest.NewWorld(t, func(cfg *web.Config) {
 				cfg.Node = &overtakenNode{cfg.Node.(*apitest.Node), &todo.Op{Kind: todo.Add, List: "bob", Fields: step}}

@@ -211,14 +211,15 @@ func TestUnchangedFileChangesNothingInAnySequence(t *testing.T) {
 	}
 }
 
-// From some number of quick puts on, a key of a list of values gets no records in the history.
+// From some number of quick puts in minimal batches on, a key of a list of values gets no records in the history.
 func TestOldExportKeepsAPutThatTheHistoryLeftOut(t *testing.T) {
 	const busy, path = 20, "/v1/lists/bob/values/mode"
 	for _, isTaggedLater := range []bool{false, true} {
 		w := apitest.NewWorld(t)
 		put := func(value string, afterMillis int64) {
 			w.Node.Now += afterMillis
-			w.Do("PUT", path, value)
+			batch := apitest.BatchOf(fmt.Sprintf(`{"op":"put","list":"bob","key":"mode","value":%q}`, value))
+			w.Do("POST", "/v1/batch", batch, "Prefer: return=minimal").Want(http.StatusNoContent, "")
 		}
 		for i := range busy {
 			put(fmt.Sprint(i), 1000)
