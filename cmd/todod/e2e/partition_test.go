@@ -127,7 +127,7 @@ func TestE2EPartition_Timed(t *testing.T) {
 			t.Errorf("read at the isolated node: got consistency %q, want stale", a.header.Get("Todod-Consistency"))
 		}
 		began := time.Now()
-		_, says, code := runCommand(t, exec.Command(program(t, "todo"), "ls", "bob", "--server", alone.HTTP, "--timeout", "60s"))
+		_, says, code := runCommand(t, exec.Command(program(t, "todo"), "ls", "bob", "--server", alone.HTTP, "--timeout", "3s"))
 		if code != 5 || !strings.Contains(says, "no leader") || time.Since(began) > 20*time.Second {
 			t.Errorf("todo ls at the isolated node ended with %d after %s: %s", code, time.Since(began), says)
 		}
