@@ -1,3 +1,0 @@
-module todod
-
-go 1.27.0
