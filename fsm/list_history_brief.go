@@ -24,18 +24,12 @@ const (
 )
 
 // replacesYoungValue reports whether a change is an edit of a value that was written less than youngValue before.
-func replacesYoungValue(t *todo.Trace, e *todo.TxnEntry) bool {
-	return t.Kind == todo.Patch && e.Entry.HasOnlyValueFields() && e.Entry.Updated-e.Old.Updated < youngValue
+func replacesYoungValue(kind todo.Kind, e *todo.TxnEntry) bool {
+	return kind == todo.Patch && e.Entry.HasOnlyValueFields() && e.Entry.Updated-e.Old.Updated < youngValue
 }
 
-// addBriefTrace is addTrace for a put that has replaced a young value.
-func (r *Replica) addBriefTrace(cmd *todo.Command, e *todo.TxnEntry, t *todo.Trace) {
-	next := r.nextTrace(e, t.Rev)
-	if next.count > busyKey && r.omitsBusyKeys(cmd, e.Num) {
-		r.anchorAt(tracePlace{next.previousRev, e.Num, e.Entry.ID}) // the entry's rev no longer leads to its history
-		return
-	}
-
+// dropKeptTexts makes the record of a put brief, if the changes have its texts and that saves room.
+func (r *Replica) dropKeptTexts(t *todo.Trace, e *todo.TxnEntry) {
 	from, to := t.From.More.Get(), t.To.More.Get()
 	savesRoom := len(from.Notes)+len(to.Notes) > len(oldTextGone)+len(newTextGone)
 	hasOnlyText := t.Changed()&todo.FieldBytes == 0 // the line that describes bytes must stay with them
@@ -43,7 +37,6 @@ func (r *Replica) addBriefTrace(cmd *todo.Command, e *todo.TxnEntry, t *todo.Tra
 	if savesRoom && hasOnlyText && oldChangeIsKept {
 		setNotes(t, oldTextGone, newTextGone)
 	}
-	r.addTraceAs(next, e, t)
 }
 
 // omitsBusyKeys reports whether the busy keys of a list that the command changed get no brief records.

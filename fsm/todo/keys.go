@@ -74,13 +74,22 @@ func (op *Op) NewFields() Fields {
 		e := new(Entry).With(&f)
 		f = Fields{Set: f.Set, Title: e.Title, Date: e.Date, Done: e.Done, More: e.More}
 	}
-	if op.Key != "" {
+	isOwnCopy := f.More != nil && f.More != op.Fields.More
+	switch {
+	case op.Key == "":
+	case isOwnCopy: // With has made it
+		f.More.UID = op.Key
+	default:
 		f.More = f.More.withUID(op.Key)
 	}
 	return f
 }
 
-func (m *More) withUID(uid string) *More { return m.set(FieldUID, &More{UID: uid}) }
+func (m *More) withUID(uid string) *More {
+	c := *m.Get()
+	c.UID = uid
+	return c.Normalized()
+}
 
 // byKey runs an operation that names its to-do by key. Its conditions compare with that to-do, never with the list.
 func (tx *Txn) byKey(op *Op, now int64, rev uint64) (Item, Code) {

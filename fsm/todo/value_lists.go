@@ -41,13 +41,13 @@ func (op *Op) isMeantAsValue() bool {
 // a to-do even if its title is its key, except in an import, which adds values and to-dos alike.
 func (tx *Txn) noteAdded(cmd *Command, op *Op, createdList bool) {
 	list := &tx.Lists[tx.listIndex[op.List]]
-	more := list.More.Get()
 	switch {
 	case !op.isMeantAsValue():
-		if more.Values && !cmd.Quiet {
+		if list.More.Get().Values && !cmd.Quiet {
 			tx.gotToDo = append(tx.gotToDo, list.Num)
 		}
 	case createdList && tx.follows(rule.ListsOfValues):
+		more := list.More.Get()
 		more.Values = true
 		list.More = &more
 	}

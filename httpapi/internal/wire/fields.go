@@ -140,7 +140,7 @@ func ChangeOf(p *api.EntryPatch) (fields todo.Fields) {
 	copyIfSet(&fields, todo.FieldTitle, p.Title, &fields.Title)
 	copyIfSet(&fields, todo.FieldDate, p.Date, &fields.Date)
 	copyIfSet(&fields, todo.FieldDone, p.Done, &fields.Done)
-	var more todo.More
+	var more *todo.More // nil until a field needs it
 	patch := reflect.ValueOf(p).Elem()
 	for i := range wireFields {
 		value := patch.Field(wireFields[i].patchIndex)
@@ -151,7 +151,10 @@ func ChangeOf(p *api.EntryPatch) (fields todo.Fields) {
 			value = value.Addr()
 		}
 		fields.Set |= wireFields[i].row.Set
-		convert(wireFields[i].row.Of(&more), value.Interface())
+		if more == nil {
+			more = new(todo.More)
+		}
+		convert(wireFields[i].row.Of(more), value.Interface())
 	}
 	fields.More = more.Normalized()
 	return fields

@@ -20,6 +20,10 @@ func Check(c *todo.Command) error {
 	return c.Check(checkTimes)
 }
 
+func hasTimes(m *todo.More) bool {
+	return m.Time != "" || m.TZ != "" || m.Repeat != "" || m.Remind != nil
+}
+
 // checkTimes validates the zones, the time, the repeat rule and the reminders of an operation, and makes the last two
 // canonical. Fields that a patch does not name are "", which is valid.
 func checkTimes(op *todo.Op) error {
@@ -30,7 +34,7 @@ func checkTimes(op *todo.Op) error {
 	}
 
 	original := op.Fields.More
-	if original == nil {
+	if !hasTimes(original.Get()) {
 		return nil
 	}
 	more := *original // it may be shared
