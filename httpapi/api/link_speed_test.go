@@ -5,27 +5,29 @@ import (
 	"time"
 )
 
+// A compressed page takes as long as its fifth needs on the link, or as the processor needs to compress it.
 func TestOnlyFastLinksGoWithoutGzip(t *testing.T) {
 	const page, ratio, pages = 150 << 10, 5, 1000
 	tests := []struct {
 		name               string
-		speed              time.Duration // in bytes a second
+		link, processor    time.Duration // in bytes a second
 		minPlain, maxPlain int
 	}{
-		{"1 Gbit/s", 120 << 20, pages - 1, pages},
-		{"100 Mbit/s", 12 << 20, 0, pages / 30},
-		{"10 Mbit/s", 1 << 20, 0, 0},
+		{"1 Gbit/s", 120 << 20, 80 << 20, pages - pages/30, pages},
+		{"1 Gbit/s and a slow processor", 120 << 20, 15 << 20, pages - pages/30, pages},
+		{"100 Mbit/s", 12 << 20, 80 << 20, 0, pages / 30},
+		{"10 Mbit/s", 1 << 20, 80 << 20, 0, 0},
 	}
 	for _, test := range tests {
 		var link linkSpeed
 		plain := 0
 		for range pages {
-			took := page * time.Second / test.speed
+			onLink := page * time.Second / test.link
 			if link.isFast() {
 				plain++
-				link.record(page, took, false)
+				link.record(page, onLink, false)
 			} else {
-				link.record(page, took/ratio, true)
+				link.record(page, max(onLink/ratio, page*time.Second/test.processor), true)
 			}
 		}
 		if plain < test.minPlain || plain > test.maxPlain {
