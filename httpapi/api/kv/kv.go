@@ -33,7 +33,7 @@ type Store struct {
 
 const (
 	// maxSmall is the size of the largest value that shares a request. A larger one is cheaper without JSON.
-	maxSmall = 8 << 10
+	maxSmall = 16 << 10
 	// maxWriteBytes limits the keys and values of combined writes. Their log entry is smaller than that of the largest value.
 	maxWriteBytes = 400 << 10
 	// maxReadBytes limits the keys of combined reads. They are in the URL, for which proxies allow about 8 KiB.
