@@ -61,6 +61,7 @@ func TestOtherFormatsAreRefusedByName(t *testing.T) {
 	checkExamples(t, []example{
 		{"* TODO Vet\n  DEADLINE: <2031-03-04 Tue>\n  - [ ] Find the carrier\n* DONE Tax", "", "", "org-mode"},
 		{"* TODO Vet\n* DONE Tax", "", "", "org-mode"},
+		{"todod backup 1\n{\"version\":9}\n\x01\xff\xfe", "", "", "is a backup.*todod restore"},
 		{"* Home\n** TODO Vet", "", "", "org-mode"},
 		{"# Notes\n* TODO later\n- [ ] Vet", "", "Vet #Notes", "no to-do"},
 		{"Home:\n - Vet @done", "", "", "TaskPaper"},
