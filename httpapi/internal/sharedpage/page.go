@@ -64,13 +64,24 @@ type group struct {
 func Render(l *List, language string) ([]byte, error) {
 	words := languages.In(language).Get("sharedPage")
 	open, done := arrange(l, words)
+	return render(language, map[string]any{"Title": l.Title, "More": l.More, "Open": open, "Done": done})
+}
+
+// RenderEnded returns the page for a link that has ended or never existed.
+func RenderEnded(language string) ([]byte, error) {
+	return render(language, map[string]any{"Title": "todod", "Ended": true})
+}
+
+// render fills the template. It adds the language, its words and the style to data.
+func render(language string, data map[string]any) ([]byte, error) {
+	data["Lang"] = language
+	data["Words"] = languages.In(language).Get("sharedPage").Values()
+	data["Style"] = template.CSS(style)
+
 	var b bytes.Buffer
 	page, err := parsed()
 	if err == nil {
-		err = page.Execute(&b, map[string]any{
-			"Lang": language, "Words": words.Values(), "Style": template.CSS(style), "Title": l.Title, "More": l.More,
-			"Open": open, "Done": done,
-		})
+		err = page.Execute(&b, data)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("render a shared list: %w", err)
