@@ -264,3 +264,16 @@ func (b *tab) saveAtBothWidths(name string) {
 	b.size(1280, 800, "light")
 	b.saveScreenshot(name + "-1280")
 }
+
+// saveInAllLooks is saveAtBothWidths with the dark colours too.
+func (b *tab) saveInAllLooks(name string) {
+	b.t.Helper()
+	if os.Getenv("PICTURES") == "" {
+		return
+	}
+	b.size(390, 844, "dark")
+	b.saveScreenshot(name + "-390-dark")
+	b.size(1280, 800, "dark")
+	b.saveScreenshot(name + "-1280-dark")
+	b.saveAtBothWidths(name)
+}

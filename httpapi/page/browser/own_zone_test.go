@@ -36,6 +36,8 @@ func TestZoneIsOfferedAndChosen(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
 	call(t, node, "POST", "/v1/lists/pills/entries?tz=Europe/Berlin", object{"title": "Pills", "date": day(0), "time": "08:00"})
+	call(t, node, "POST", "/v1/lists/pills/entries", object{"title": "Call", "date": day(2), "time": "09:00", "tz": "Asia/Kathmandu"})
+	call(t, node, "POST", "/v1/lists/pills/entries", object{"title": "Refill", "date": day(2)})
 	call(t, node, "PATCH", "/v1/preferences", object{"first_tz": "America/New_York"})
 	listZone := func() string { return call(t, node, "GET", "/v1/lists/pills", nil)["tz"].(string) }
 	b := open(t, node, "/")
@@ -50,18 +52,21 @@ func TestZoneIsOfferedAndChosen(t *testing.T) {
 	const isOffered = `Boolean(document.querySelector(".zone-offer")?.checkVisibility())`
 
 	visitFrom("America/New_York", "/")
-	b.waitText(".zone-offer", "Move your times to New York?")
+	b.waitText(".zone-offer", "Move your times to New York? 1 to-do moves")
 	b.saveScreenshot("offer")
 	b.click(".zone-offer .plain")
 	b.wait("!" + isOffered)
 	waitFor(t, "Europe/Berlin", listZone)
 
-	// The no holds for New York, also after a reload.
+	// The no holds after a reload, until the device has been in another zone.
+	visitFrom("America/New_York", "/")
+	b.idle()
+	b.wait("!" + isOffered)
 	visitFrom("Asia/Tokyo", "/")
-	b.wait(isOffered)
+	b.waitText(".zone-offer", "Tokyo")
 	devTools(b, emulation.SetTimezoneOverride, emulation.SetTimezoneOverrideParams{TimezoneID: "America/New_York"})
 	b.eval(`document.dispatchEvent(new Event("visibilitychange"))`)
-	b.wait("!" + isOffered)
+	b.waitText(".zone-offer", "New York")
 
 	visitFrom("Asia/Tokyo", "/")
 	b.wait(isOffered)
@@ -73,10 +78,28 @@ func TestZoneIsOfferedAndChosen(t *testing.T) {
 	b.visit("/settings")
 	const menu = `document.querySelector('select[aria-label="Time zone"]')`
 	b.wait(menu + `?.value === "Asia/Tokyo"`)
-	b.eval(menu + `.value = "America/Los_Angeles", ` + menu + `.dispatchEvent(new Event("change"))`)
+	choose := func() {
+		b.eval(menu + `.value = "America/Los_Angeles", ` + menu + `.dispatchEvent(new Event("change"))`)
+		b.waitText("dialog", "1 to-do moves")
+	}
+	choose()
+	b.saveInAllLooks("question")
+	b.press("Cancel")
+	b.wait(menu + `.value === "Asia/Tokyo"`)
+	waitFor(t, "Asia/Tokyo", listZone)
+	choose()
+	b.press("Change")
 	waitFor(t, "1 list moved to America/Los Angeles.", lastToast)
 	b.saveScreenshot("settings")
 	waitFor(t, "America/Los_Angeles", listZone)
+
+	// That choice was made before a trip. The offer comes on the way back.
+	visitFrom("America/Los_Angeles", "/list/pills/2")
+	b.waitText(`aside [data-field="date"]`, "09:00 in Asia/Kathmandu")
+	b.saveInAllLooks("details")
+	visitFrom("Asia/Tokyo", "/")
+	b.waitText(".zone-offer", "Tokyo")
+	b.saveInAllLooks("return")
 }
 
 // A browser that hides its time zone reports UTC. Its user gets the default reminder, and the zone of the next device.

@@ -55,6 +55,8 @@ func TestPaletteAndPickers(t *testing.T) {
 		b.keys(kb.Enter)
 		waitStored(t, node, "home", "tags", "[Shop]|[Shop school]|[Shop]")
 		b.wait("!" + query("dialog"))
+		b.wait(`document.querySelector(".selection").checkVisibility()`)
+		b.waitText(".selection", "3 selected")
 		b.keysWith(chromedp.ModifierCtrl, "z")
 		waitStored(t, node, "home", "tags", "[Shop]|[school]|<nil>")
 	})
@@ -71,5 +73,17 @@ func TestPaletteAndPickers(t *testing.T) {
 		b.retype("dialog input", "Aldi/Lidl")
 		b.waitStored("Aldi-Lidl", "title", "Tea")
 		b.waitText(".side .lists", "Aldi/Lidl")
+	})
+	b.step(t, "the board, the selection and the time zone are found", func(t *testing.T) {
+		b.visit("/list/home")
+		for _, c := range [][2]string{
+			{"board", `location.search === "?by=board"`},
+			{"select", query("main.selecting")},
+			{"zone", query(`select[aria-label="Time zone"]`)},
+		} {
+			openPalette()
+			b.keys(c[0] + kb.Enter)
+			b.wait(c[1])
+		}
 	})
 }

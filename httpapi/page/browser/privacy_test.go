@@ -113,6 +113,7 @@ func TestTargetsAreKeptOrRemovedAfterAReset(t *testing.T) {
 	}
 	ann.visit("/settings/people")
 	ann.asPhone().tapOn(`[aria-label="Reset password: eve"]`)
+	ann.waitText("dialog", "links for reading and calendar feeds end")
 	ann.press("Reset password")
 	ann.waitText(".handover", "Eve gets only the reminders of private lists")
 	ann.saveScreenshot("people")

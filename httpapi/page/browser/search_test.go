@@ -50,6 +50,10 @@ func TestSearch(t *testing.T) {
 	b.visit("/search?q=to-do")
 	b.waitText("main header p", "+")
 	b.saveAtBothWidths("more")
+	b.eval(`document.querySelector("main .rows").scrollTop = 1e6`)
+	b.press("More")
+	b.waitAll("main header p", "51")
+	b.saveInAllLooks("all")
 }
 
 // An invalid filter is explained, and a matching change appears without a reload.

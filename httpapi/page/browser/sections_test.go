@@ -205,6 +205,7 @@ func TestSections(t *testing.T) {
 		release()
 		b.holdOver(cardOf("mouse", 2), `[data-section="Waiting"]`, 0)()
 		b.waitSections("Next:Sand Doing:Wire Waiting:Paint <b>Some day:Roof")
+		b.waitText(".toasts", "Paint") // the column was empty
 		b.holdOver(cardOf("mouse", 1), cardOf("mouse", 2), 4)()
 		waitFor(t, "board[Next Doing Waiting] Paint:Waiting Sand:Waiting Tape: Wire:Doing Roof:<b>Some day", stored)
 		b.waitSections("Next: Doing:Wire Waiting:Paint,Sand <b>Some day:Roof")

@@ -101,6 +101,14 @@ func TestShareAList(t *testing.T) {
 	eve.waitText("dialog", "Ann shares this list with you. You may read it.")
 	eve.saveScreenshot("shared")
 	choose(ann, "eve", "")
+	ann.waitText("dialog.ask", "Remove Eve?")
+	ann.saveInAllLooks("remove")
+	ann.press("Cancel")
+	ann.wait(`!document.querySelector("dialog.ask") && document.querySelector('dialog select[aria-label="eve"]').value === "read"`)
+	choose(ann, "eve", "")
+	ann.press("Remove")
+	ann.waitText(".said", "Eve no longer sees this list.")
+	ann.wait(`document.querySelector(".said button").hidden`) // sharing anew would not undo it
 	eve.waitText("main", "This list is no longer shared with you.")
 }
 
@@ -118,6 +126,10 @@ func TestAccountScreen(t *testing.T) {
 	b.write("wrong password")
 	b.keys(kb.Tab)
 	b.write("four other words here")
+	b.click(".account .reveal")
+	b.wait(`document.querySelector('input[autocomplete="new-password"]').type === "text"`)
+	b.saveInAllLooks("password")
+	b.click(`input[autocomplete="new-password"]`)
 	b.keys(kb.Enter)
 	b.waitText(".account form:has([type=password]) .late", "The old password is wrong.")
 	b.click(`input[autocomplete="current-password"]`)

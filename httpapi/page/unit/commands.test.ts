@@ -16,3 +16,10 @@ test("matching", () => {
     assert.equal(matching(commands, typed).map(({ text }) => text).join("|"), want, typed);
   }
 });
+
+test("a command that begins with the text comes first", () => {
+  for (const mute of ["No reminders for Work", "Reminders for Work"]) {
+    const [first] = matching([{ text: mute }, { text: "Reminders" }], "rem");
+    assert.equal(first.text, "Reminders");
+  }
+});

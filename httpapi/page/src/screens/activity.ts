@@ -11,6 +11,7 @@ import { entryPath } from "../data/route.ts";
 import { holdsValues } from "../data/store.ts";
 import { peopleTexts } from "../ui/assignee.ts";
 import { listTitle } from "../ui/row.ts";
+import { isGuest } from "../ui/sharing.ts";
 import { sheet } from "../ui/sheet.ts";
 import { changeText, type EntryChange } from "./history.ts";
 import "./activity.css";
@@ -52,6 +53,7 @@ export function showActivity(list: string): void {
   const next = signal<string | undefined>(undefined); // "" after the last page
   const busy = signal(false);
   const problem = signal("");
+  const none = isGuest(list) ? t.noneForGuest : t.none;
   let reads = 0;
   const read = async (by: string, cursor: string): Promise<void> => {
     const number = ++reads;
@@ -104,13 +106,14 @@ export function showActivity(list: string): void {
       { class: "activity", "aria-busy": () => String(busy()) },
       person,
       days,
-      h("p", { role: "status" }, () => problem() || (next() === "" && changes().length === 0 ? t.none : "")),
+      h("p", { role: "status" }, () => problem() || (next() === "" && changes().length === 0 ? none : "")),
       h("button", { class: "link", hidden: () => !next() && !problem(), onclick: more }, () =>
         problem() ? common.retry : t.more,
       ),
     );
   });
-  const box = sheet({ title: `${peopleTexts.activity}: ${listTitle(list)}`, class: "form", full: true }, content);
+  const title = `${peopleTexts.activity}: ${listTitle(list)}`;
+  const box = sheet({ title, note: isGuest(list) ? t.sinceShared : undefined, class: "form", full: true }, content);
   box.addEventListener("close", dispose);
   void read("", "");
 }

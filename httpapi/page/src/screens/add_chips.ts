@@ -4,6 +4,7 @@ import { dayText, reminderText, timeText } from "../base/dates.ts";
 import { t } from "../base/messages.ts";
 import { repeatText, unclamped } from "../base/repeat.ts";
 import { type Child, computed, each, effect, h, icon, setProp } from "../base/view.ts";
+import { withoutAtName } from "../data/at_names.ts";
 import { displayName } from "../data/names.ts";
 import { todoLists } from "../data/preferences.ts";
 import { typedReminders } from "../data/quick.ts";
@@ -125,7 +126,7 @@ function whoChip(draft: Draft): HTMLElement {
   const offered = (): number => peopleFor(draft.list()).length;
   const remove = (): void => {
     const named = draft.named();
-    if (named) draft.line.set(draft.line.text().replace(named.word, "").trim());
+    if (named) draft.line.set(withoutAtName(draft.line.text(), named.word));
     draft.pick({ assignee: undefined, rotation: undefined });
   };
   return chip({ name: words.who, symbol: "person", value, offered, remove, ...asks(draft, "who") });
@@ -231,7 +232,7 @@ function outsiderNote(draft: Draft): HTMLElement {
 export function chips(draft: Draft): HTMLElement {
   const marks = (): string => {
     const { tags = [], priority } = draft.fields();
-    const others = tags.filter((tag) => `@${tag}` !== draft.named()?.word);
+    const others = tags.filter((tag) => `@${tag}` !== draft.named()?.word.split(" ")[0]);
     return [...others.map((tag) => `#${tag}`), ...(priority ? [`p${priority}`] : [])].join(" ");
   };
   const remarks = (): string => draft.line.reading()?.remarks?.join(" ") ?? "";

@@ -1,7 +1,7 @@
 // The people whom a typed line names with @.
 
-import { folded } from "../base/words.ts";
 import { people } from "../data/accounts.ts";
+import { atNames, nameKey } from "../data/at_names.ts";
 import { displayName } from "../data/names.ts";
 import { peopleOf, writersOf } from "../data/people.ts";
 import { todoLists } from "../data/preferences.ts";
@@ -11,8 +11,11 @@ import { isShared, mayWrite } from "../ui/sharing.ts";
 
 const words = TEXTS("adding");
 
-/** nameKey returns a name without case, accents and invisible characters, as sign-in compares it. */
-const nameKey = (name: string): string => folded(name).replace(/\p{Default_Ignorable_Code_Point}/gu, "");
+/** atWordsIn returns the @ words of a line for a list. One that is a person's whole name may have spaces. */
+export function atWordsIn(line: string, list: string): string[] {
+  const accounts = [...(writersOf(list) ?? []), ...people().map((p) => p.name)];
+  return atNames(line, accounts.map(displayName));
+}
 
 /** matching returns the accounts that have the name of an @ word, or else that first name. */
 function matching(accounts: string[], word: string): string[] {

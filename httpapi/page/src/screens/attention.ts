@@ -18,7 +18,7 @@ import { sendComments } from "./comments.ts";
 import { showFirstSteps } from "./first_steps.ts";
 import { keepLastScreen } from "./last_screen.ts";
 import { showLostTargets } from "./lost_targets.ts";
-import { offersZone, showZoneOffer } from "./own_zone.ts";
+import { forgetDeclinedZone, offersZone, showZoneOffer } from "./own_zone.ts";
 import { showReminderCards } from "./reminder_card.ts";
 import { offerRowButtons } from "./row_buttons.ts";
 import { showUnconfirmedTargets } from "./unconfirmed_targets.ts";
@@ -54,6 +54,7 @@ export function speakUp(followers: ((item: Item) => void)[]): void {
   void loadRings();
   void until(() => ringing().length > 0).then(showReminderCards);
   void until(() => Boolean(preferences().targets_lost)).then(showLostTargets);
+  forgetDeclinedZone();
   void until(offersZone).then(showZoneOffer);
   if (!signedInAs()) return;
   void until(() => Boolean(me()?.unconfirmed_targets)).then(showUnconfirmedTargets);

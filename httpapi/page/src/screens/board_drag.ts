@@ -2,11 +2,12 @@
 
 import type { Entry } from "../base/types.ts";
 import { h } from "../base/view.ts";
-import { rowKey } from "../data/changes.ts";
+import { pending, rowKey } from "../data/changes.ts";
 import { mayWrite } from "../data/store.ts";
-import { moveNextTo, setFields } from "../ui/actions.ts";
+import { fieldsText, moveNextTo, setFields } from "../ui/actions.ts";
 import type { RowItem } from "../ui/row.ts";
 import type { Sectioned } from "../ui/sections.ts";
+import { toast } from "../ui/toast.ts";
 import { followDrag } from "./drag.ts";
 
 /** Drop is where a dragged to-do would land. Without a neighbour, the section has no other to-do. */
@@ -50,10 +51,18 @@ function dropAt(view: Sectioned, key: string, x: number, y: number): Drop | unde
   return { section, top: before ? box.top : box.bottom, neighbour, before };
 }
 
+/** moveToEmpty moves a to-do into a section that has no other. It shows a toast, which a change of one field lacks. */
+function moveToEmpty(e: Entry, section: string): void {
+  const fields = { section, ...(e.parent && { parent: 0 }) };
+  const says = fieldsText([e], fields);
+  setFields([e], fields);
+  toast(says, pending().at(-1)?.key);
+}
+
 function land(e: Entry, { section, neighbour, before }: Drop): void {
   const name = section.dataset.section ?? "";
   if (neighbour) moveNextTo(e, neighbour, before ? "before" : "after");
-  else if (e.parent || name !== (e.section ?? "")) setFields([e], { section: name, ...(e.parent && { parent: 0 }) });
+  else if (e.parent || name !== (e.section ?? "")) moveToEmpty(e, name);
 }
 
 /** drag drags a row, and shows a line where it would land. */

@@ -6,6 +6,7 @@ import { t } from "../base/messages.ts";
 import type { Entry } from "../base/types.ts";
 import { computed, each, effect, flush, h, icon, type Signal, setProp, signal, stable } from "../base/view.ts";
 import { byTime, dueByToday } from "../data/listed.ts";
+import { backgroundPath, entryPath, navigate, route } from "../data/route.ts";
 import { type RowItem, rowList } from "../ui/row.ts";
 import { fold } from "../ui/screen.ts";
 import { daysFrom, dueOn, isWide, laterOn, needLaterDates } from "./calendar_days.ts";
@@ -114,9 +115,30 @@ function calendarOf(
   return { nodes: [node], order };
 }
 
+/** firstDayInAddress returns the first day of the page to which the user has turned, or "". The address keeps it. */
+function firstDayInAddress(): Signal<string> {
+  const first = stable(() => {
+    const day = route().query.get("from") ?? "";
+    const isDay = /^[12]\d{3}-\d\d-\d\d$/.test(day) && addDays(day, 0) === day;
+    return isDay ? day : "";
+  });
+  const set = (day: string): void => {
+    const url = new URL(backgroundPath(), location.origin);
+    if (day) url.searchParams.set("from", day);
+    else url.searchParams.delete("from");
+    const path = url.pathname + url.search;
+    const { open } = route();
+    if (open) navigate(entryPath(open.list, open.id), { under: path, replace: true });
+    else navigate(path, { replace: true });
+    flush();
+  };
+  return Object.assign(() => first(), { set });
+}
+
 /** week shows seven days, at first from today. One of them is chosen. Choosing "" follows today. */
 export function week(scroller: HTMLElement, chosen: Signal<string>): Calendar {
-  const turned = signal("");
+  const turned = firstDayInAddress();
+  effect(() => chosen.set(turned()));
   const first = (): string => turned() || today();
   const days = (): string[] => daysFrom(first(), 7);
   needLaterDates(days);
@@ -146,14 +168,15 @@ export function week(scroller: HTMLElement, chosen: Signal<string>): Calendar {
 
 /** month shows the rows of the chosen day. Choosing a day of a neighbouring month leaves the grid in place. */
 export function month(scroller: HTMLElement, chosen: Signal<string>): Calendar {
-  const turned = signal("");
-  const shownMonth = stable(() => turned() || today().slice(0, 7));
-  const shown = Object.assign(() => shownMonth(), { set: turned.set });
+  const turned = firstDayInAddress();
+  effect(() => chosen.set(turned()));
+  const shownMonth = stable(() => (turned() || today()).slice(0, 7));
+  const shown = Object.assign(() => shownMonth(), { set: (to: string): void => turned.set(`${to}-01`) });
   const turn = (by: number): void => {
     const to = addDays(`${shown()}-15`, 30 * by).slice(0, 7);
     const isNow = by === 0 || today().startsWith(to);
-    turned.set(isNow ? "" : to);
-    chosen.set(isNow ? "" : `${to}-01`);
+    turned.set(isNow ? "" : `${to}-01`);
+    chosen.set(turned());
   };
   const days = (): string[] => [chosen()];
   const list = dayList(scroller, days, (day) => [h("h2", {}, () => longDay(day))]);

@@ -7,7 +7,7 @@ import { each, effect, h, signal, untrack } from "../base/view.ts";
 import { orderedLists, preferences } from "../data/preferences.ts";
 import { problemText } from "../data/problems.ts";
 import { lists } from "../data/store.ts";
-import type { ImportColumn } from "../data/transfer.ts";
+import { fileChanged, type ImportColumn, uploadCut } from "../data/transfer.ts";
 import { listTitle } from "../ui/row.ts";
 import { renderKeyed } from "../ui/screen.ts";
 import { mayWrite } from "../ui/sharing.ts";
@@ -39,6 +39,8 @@ function progressBar(label: string): HTMLElement {
 /** failure words a refused file. Only the node knows what is wrong with a file, and says it in English. */
 function failure(error: unknown): (string | HTMLElement)[] {
   const { code, detail, field } = error as Partial<Problem>;
+  if (code === fileChanged) return [text.fileChanged];
+  if (code === uploadCut) return [text.uploadCut];
   if (code !== "invalid" || field === "list") return [problemText(error)];
   return [`${text.unreadable} `, h("span", { lang: "en" }, detail ?? "")];
 }
@@ -56,7 +58,9 @@ function destination(): HTMLElement[] {
   const choose = (value: string) => {
     current.set(value);
     name.value = job.listName(name.value.trim() || job.nameOfFile());
-    void job.preview({ list: value === ownLists ? undefined : value === newList ? name.value : value });
+    const to = value === ownLists ? undefined : value === newList ? name.value : value;
+    const isRename = [job.choices().list, to].every((one) => one !== undefined && !lists().has(one));
+    void (isRename ? job.refresh : job.preview)({ list: to }); // a click on Import may have ended the typing
   };
   const known = orderedLists().flatMap((l): [string, string][] =>
     mayWrite(l.name) ? [[l.name, listTitle(l.name)]] : [],
@@ -200,17 +204,20 @@ function encodingQuestion(needs: string, error: unknown): HTMLElement[] {
   return [note, button(text.readAsExcel, () => job.preview({ encoding: excel }))];
 }
 
-function question(): HTMLElement[] {
+function question(chooseFile: () => void): HTMLElement[] {
   const { report, error } = job.result();
   const needs = (text.needs as Record<string, string>)[report?.needs ?? ""];
   if (report?.needs === "format")
     return [h("p", { class: "note" }, needs), button(text.readLines, () => job.preview({ format: "todotxt" }))];
   if (report?.needs === "encoding") return encodingQuestion(needs, error);
   if (needs) return [h("p", { class: "note" }, needs)];
-  return error ? [h("p", { class: "late" }, ...failure(error)), button(t.retry, () => job.preview())] : [];
+  if (!error) return [];
+  const isStale = (error as Partial<Problem>).code === fileChanged;
+  const next = isStale ? button(text.choose, chooseFile) : button(t.retry, () => job.preview());
+  return [h("p", { class: "late" }, ...failure(error)), next];
 }
 
-function previewStep(): HTMLElement[] {
+function previewStep(chooseFile: () => void): HTMLElement[] {
   const good = () => (job.result().error ? undefined : job.result().report);
   const amount = () => (good()?.added ?? 0) + (good()?.changed ?? 0);
   const ready = () => !job.previewing() && (amount() > 0 || Boolean(good()?.lists?.some((l) => l.created)));
@@ -237,7 +244,7 @@ function previewStep(): HTMLElement[] {
   return [
     h("p", { tabindex: -1 }, h("strong", { dir: "auto" }, job.file()?.name ?? ""), " ", h("small", {}, program)),
     h("div", { class: "line" }, ...destination(), encodingChoice(), dateOrder()),
-    whenResult(h("div", { class: "stack", role: "alert" }), question),
+    whenResult(h("div", { class: "stack", role: "alert" }), () => question(chooseFile)),
     whenResult(h("div", { class: "stack" }), firstRows),
     whenResult(h("div", { class: "stack summary" }), summary),
     reminderChoice(),
@@ -285,7 +292,8 @@ export function importSection(list?: string): { node: HTMLElement; take(files: F
     refusal.set(
       files.length > 1 ? text.oneFile : job.isTooLarge(files[0]) ? text.tooLarge : files[0].size ? "" : text.emptyFile,
     );
-    if (!refusal()) job.begin(files[0], list);
+    const isChosenAgain = job.step() === "preview" && files[0].name === job.file()?.name;
+    if (!refusal()) job.begin(files[0], isChosenAgain ? job.choices().list : list);
   };
   const picker = h("input", { type: "file", hidden: true });
   picker.addEventListener("change", () => {
@@ -303,7 +311,7 @@ export function importSection(list?: string): { node: HTMLElement; take(files: F
   ];
   const steps: Record<job.Step, () => HTMLElement[]> = {
     choose: chooseStep,
-    preview: previewStep,
+    preview: () => previewStep(() => picker.click()),
     importing: () => [progressBar(text.importing)],
     done: reportStep,
     undoing: () => [progressBar(text.undoing)],

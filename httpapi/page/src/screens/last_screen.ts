@@ -17,7 +17,8 @@ export function keepLastScreen(): void {
   const saved = lastScreen();
   effect(() => {
     const { view } = route();
-    if (/^(today|upcoming|mine|lists?|news)$/.test(view)) saved.set(view === "today" ? "" : backgroundPath());
+    const path = backgroundPath().replace(/&from=[^&]*/, ""); // a calendar opens on today
+    if (/^(today|upcoming|mine|lists?|news)$/.test(view)) saved.set(view === "today" ? "" : path);
   });
   addEventListener("pagehide", () => document.body.hidden && saved.set("")); // see leave in base/storage.ts
   if (openedOn) void leaveLostList();

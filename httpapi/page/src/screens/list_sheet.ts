@@ -21,6 +21,8 @@ import { guestSheet, muteRow, orderSheet } from "./sharing.ts";
 
 const words = TEXTS("listSheet");
 
+const maxNameBytes = 128; // the limit of the API
+
 /** The list colours, in the order of their names in the language files. "" means automatic. */
 const colours = ["", "#c4514a", "#c2703d", "#b4912f", "#5b9a56", "#2f9490", "#3d7fc4", "#9467b8", "#7d8b90"];
 
@@ -54,6 +56,7 @@ export function nameProblem(text: string, list?: string): string {
   if (!text) return t.nameMissing;
   if (text === "." || text === "..") return words.onlyDots;
   if (list && text === ownTitle(list)) return "";
+  if (new TextEncoder().encode(text.normalize()).length > maxNameBytes) return words.nameTooLong;
   const other = findList(list?.includes("/") ? `${list.split("/")[0]}/${text}` : text);
   return other === undefined || other === list ? "" : words.listExists;
 }

@@ -2,18 +2,19 @@
 
 import { h, setProp } from "../base/view.ts";
 import { listDialog } from "../ui/list_dialog.ts";
-import { actionTargets, deleteEntries, isSelecting, keysReachToDos, moveToList, screenEntries, titleOrCount, toggleDone } from "../ui/actions.ts";
+import { actionTargets, deleteEntries, isSelecting, keysReachToDos, moveToList, screenEntries, selecting, titleOrCount, toggleDone } from "../ui/actions.ts";
 import { editEntries, editList, findEntry } from "../data/changes.ts";
 import { matching } from "../data/commands.ts";
 import { orderedLists, todoLists } from "../data/preferences.ts";
-import { lastTabPath } from "../data/last_tabs.ts";
-import { navigate, route } from "../data/route.ts";
+import { lastTab, lastTabPath } from "../data/last_tabs.ts";
+import { listPath, navigate, route } from "../data/route.ts";
 import { listTitle } from "../ui/row.ts";
 import { allowAndTell } from "./allow_reminders.ts";
 import { mute, muted, pushEnabled } from "../ui/reminders.ts";
 import { toast, undoLast } from "../ui/toast.ts";
-import { lists } from "../data/store.ts";
+import { holdsValues, lists, mayWrite } from "../data/store.ts";
 import { promptText } from "../ui/prompt.ts";
+import { sectionTexts } from "../ui/sections.ts";
 import { sheet } from "../ui/sheet.ts";
 import { shareList } from "../ui/list_head.ts";
 import { offeredScreens } from "./screen_loader.ts";
@@ -86,8 +87,16 @@ export function commandDialog(label: string, commands: Command[], other?: (text:
 
 const listCommands = (run: (name: string) => void, all = orderedLists()): Command[] => all.map(({ name }) => ({ text: listTitle(name), run: () => run(name) }));
 
+/** mayChange reports whether the user may change one of some to-dos. If not, it says so. */
+function mayChange(todos: Entry[]): boolean {
+  const isReader = todos.length > 0 && !todos.some((e) => mayWrite(e.list));
+  if (isReader) toast(TEXTS("queue").readOnly);
+  return !isReader;
+}
+
 /** chooseList moves to-dos to another list. They get new ids there, so open details move on as after a delete. */
 export function chooseList(todos: Entry[]): void {
+  if (!mayChange(todos)) return;
   const move = (to: string): void => {
     const before = screenEntries()();
     moveToList(todos, to);
@@ -108,15 +117,22 @@ export function chooseList(todos: Entry[]): void {
   commandDialog(texts.setList, listCommands(move, todoLists()), newList);
 }
 
-export const chooseAssignee = (todos: Entry[]) => void import("./selection_actions.ts").then((m) => m.chooseAssignee(todos), toast);
-export const chooseSection = (todos: Entry[]) => void import("./selection_actions.ts").then((m) => m.chooseSection(todos), toast);
-export const chooseTag = (todos: Entry[]) => void import("./selection_actions.ts").then((m) => m.chooseTag(todos), toast);
+const picker = (name: "chooseAssignee" | "chooseSection" | "chooseTag") => (todos: Entry[]): void => {
+  if (mayChange(todos)) import("./selection_actions.ts").then((m) => m[name](todos), toast);
+};
+
+export const chooseAssignee = picker("chooseAssignee");
+export const chooseSection = picker("chooseSection");
+export const chooseTag = picker("chooseTag");
 
 export { reschedule };
 
-export const rescheduleByKeys = (todos: Entry[]): void => reschedule(todos, true);
+export function rescheduleByKeys(todos: Entry[]): void {
+  if (mayChange(todos)) reschedule(todos, true);
+}
 
 export function promptTitle(e: Entry): void {
+  if (!mayChange([e])) return;
   promptText(t.title, e.title, async (text) => {
     const title = text.trim();
     if (title && (await mayRename(e, title))) editEntries([[e, { set: { title } }]], t.changedField.title(title));
@@ -125,10 +141,15 @@ export function promptTitle(e: Entry): void {
 
 const themes = ["", "light", "dark"];
 
+function showBoard(list: string): void {
+  lastTab(list).set("");
+  navigate(`${listPath(list)}?by=board`);
+}
+
 export function palette(): void {
   const todos = document.activeElement?.closest(".compose") ? [] : actionTargets(); // the add field is about no to-do
   const remove = document.activeElement?.closest("li.row.open") ? deleteAndMoveOn : deleteEntries;
-  const entryCommands: Command[] = todos.length
+  const entryCommands: Command[] = todos.some((e) => mayWrite(e.list))
     ? [
         { text: t.Done, hint: isSelecting() ? undefined : "space", run: () => toggleDone(todos) },
         { text: texts.setWhen, hint: "t", run: () => rescheduleByKeys(todos) },
@@ -154,6 +175,9 @@ export function palette(): void {
     { text: t.Search, hint: "/", run: () => navigate("/search") },
     { text: t.filter, hint: "f", run: () => navigate("/filter") },
     ...offeredScreens().map(({ path, text }) => ({ text, run: () => navigate(path) })),
+    { text: t.ownZone, run: () => navigate("/settings") },
+    ...(view === "list" && lists().has(list) && !holdsValues(list) ? [{ text: sectionTexts.Board, run: () => showBoard(list) }] : []),
+    ...(screenEntries()().length > 0 ? [{ text: t.select, run: () => selecting.set(true) }] : []),
     { text: t.Undo, hint: todos.length ? "u" : undefined, run: undoLast },
     ...(pushEnabled() || !globalThis.Notification ? [] : [{ text: t.remindHere, run: () => void allowAndTell() }]),
     { text: texts.print, run: () => print() },

@@ -1,7 +1,7 @@
 // The search and filter screens. The node runs the queries. Search shows the loaded to-dos at once, and adds the node's below them.
 
 import { computed, effect, h, icon, onCleanup, signal, untrack } from "../base/view.ts";
-import { get, outage } from "../data/client.ts";
+import { outage } from "../data/client.ts";
 import { defaultList } from "../ui/add_field.ts";
 import { entries, findEntry, quickAdd, rowKey } from "../data/changes.ts";
 import { zone } from "../base/dates.ts";
@@ -20,7 +20,7 @@ import { commentCount } from "../ui/row_texts.ts";
 import { valuesButton, valuesQuery } from "../ui/values_button.ts";
 import type { Entry } from "../base/types.ts";
 
-const maxHits = 50; // of the loaded to-dos, and of the node
+const firstHits = 50; // of the loaded to-dos, and of the node
 
 interface SearchResult {
   entries: Entry[];
@@ -101,8 +101,9 @@ export function searchScreen(text: string): ScreenSpec {
   const typed = signal(text.trim());
   const excerpts = commentExcerpts();
   const withValues = signal(false);
+  const maxHits = signal(firstHits);
   const { found, search } = debouncedSearch(150, async (q, signal) => {
-    const result = await get<SearchResult>("/v1/search", { q, limit: String(maxHits), ...valuesQuery(withValues()) }, { signal, timeout: 2000 }).catch((): SearchResult => ({ entries: [] }));
+    const result: SearchResult = await getUpTo<"entries", Entry>(maxHits(), "entries", "/v1/search", { q, ...valuesQuery(withValues()) }, { signal, timeout: 2000 }).catch((): SearchResult => ({ entries: [] }));
     signal.throwIfAborted();
     excerpts.read(result.entries, q, signal);
     return result;
@@ -112,14 +113,20 @@ export function searchScreen(text: string): ScreenSpec {
   const shown = new Map<string, Entry>(); // for the typed text, in the order of arrival, so that no row moves
   const local = computed(() => searchLocally(typed()).filter((e) => withValues() || !holdsValues(e.list)));
   const order = computed(() => {
-    for (const e of local().slice(0, maxHits)) shown.set(rowKey(e), e);
+    for (const e of local().slice(0, maxHits())) shown.set(rowKey(e), e);
     for (const e of found()?.entries ?? []) if (!shown.has(rowKey(e))) shown.set(rowKey(e), e); // it may have moved since
     return [...new Set([...shown.values()].flatMap((e) => findEntry(e.list, e.id) ?? []))];
   });
   const onlyNear = signal(false); // the note would move rows that are there already
   const addButton = h("button", { class: "link", onclick: () => (quickAdd({ list: defaultList(), text: input.value, literal: [], shown: { title: input.value } }), navigate("/")) }, () => t.addInstead(typed()));
   const none = h("div", { class: "empty", hidden: () => !typed() || order().length > 0 }, h("p", {}, () => (found() ? t.noMatch : t.searching)), addButton);
-  rows.append(h("p", { class: "empty", hidden: () => !found()?.near || !onlyNear() }, t.nearMatches), rowList(computed(() => order().map((e) => ({ e, withList: true, excerpt: excerpts.of }))), rows), none, valuesButton(withValues, typed));
+  const hasMore = (): boolean => Boolean(found()?.next) || local().length > order().length;
+  const showMore = (): void => {
+    maxHits.set(2 * maxHits());
+    search(typed(), true);
+  };
+  const more = h("p", { class: "empty", hidden: () => !hasMore() }, h("button", { class: "link", onclick: showMore }, t.more));
+  rows.append(h("p", { class: "empty", hidden: () => !found()?.near || !onlyNear() }, t.nearMatches), rowList(computed(() => order().map((e) => ({ e, withList: true, excerpt: excerpts.of }))), rows), none, more, valuesButton(withValues, typed));
   const ask = (immediately: boolean) => {
     onlyNear.set(local().length === 0);
     search(typed(), immediately);
@@ -128,6 +135,7 @@ export function searchScreen(text: string): ScreenSpec {
     navigate("/search?q=" + encodeURIComponent(input.value), { replace: true });
     if (input.value.trim() === typed()) return;
     shown.clear();
+    maxHits.set(firstHits);
     found.set(undefined);
     typed.set(input.value.trim());
     ask(false);
@@ -147,7 +155,7 @@ export function searchScreen(text: string): ScreenSpec {
   });
   queueMicrotask(() => input.focus());
   const lacksRows = (): boolean => hasGaps() && Boolean(outage()); // otherwise the node finds the rest
-  const count = (): string => order().length + (found()?.next || local().length > order().length ? "+" : "");
+  const count = (): string => order().length + (hasMore() ? "+" : "");
   return { title: () => t.Search, note: () => (found() || order().length ? count() : ""), tabs: searchTabs("words"), tabsOnPhone: true, field: form, rows, lacksRows, order };
 }
 

@@ -60,7 +60,6 @@ function addTags(rows: Entry[], added: string[]): void {
 
   const edits = changed.map(({ e, tags }): EntryEdit => [e, { set: { tags } }]);
   editEntries(edits, t.changedField.tags(titleOrCount(changed.map(({ e }) => e))));
-  endSelection();
 }
 
 /** chooseTag offers the tags of the loaded to-dos, and a typed one. */

@@ -35,9 +35,14 @@ export const byDayHeading = ({ text, href, onclick }: Tab): HTMLElement =>
     h("a", { class: "link", href, onclick }, words.showAs(text)),
   );
 
-/** archivedMark returns the word that follows the name of an archived list. */
-export const archivedMark = (list: string): HTMLElement =>
-  h("small", { class: "archived-mark" }, () => (lists().get(list)?.archived ? ` ${words.archived}` : ""));
+/** listMark returns the words that follow the name of a list that is read-only or archived. */
+export function listMark(list: string): HTMLElement {
+  const text = (): string => {
+    if (lists().get(list)?.may === "read") return ` ${words.readOnly}`;
+    return lists().get(list)?.archived ? ` ${words.archived}` : "";
+  };
+  return h("small", { class: "archived-mark" }, text);
+}
 
 export function listButtons(list: string, views: Tab[]): HTMLElement {
   const others = (): string[] => (isShared(list) ? peopleOf(list).filter((name) => name !== signedInAs()) : []);
