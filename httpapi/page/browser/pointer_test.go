@@ -37,7 +37,8 @@ func (b *tab) centreOf(find, block string) (x, y float64) {
 	return x, y
 }
 
-// movedRow is the miss of a tap that the page ignored. It does so for 500 ms of its clock after a row has moved.
+// movedRow is the miss of a tap that the page ignored. It does so for 500 ms of its clock after a row has moved,
+// or after a tap on another control at the same place.
 const movedRow = "a row that has just moved"
 
 // guardClickJS keeps the next click or tap from the page unless both its press and its release hit the element, and records the miss.
@@ -49,11 +50,18 @@ const guardClickJS = `(() => {
 	const on = (type, listener) => addEventListener(type, listener, {capture: true, passive: false, signal: guard.signal});
 	const miss = (hit) => (guard.missed = hit?.outerHTML.slice(0, 200) ?? "nothing");
 	let aimed, down, pressed;
+	const release = () => {
+		guard.abort();
+		addEventListener("click", (click) => {
+			guard.awaitsClick = false;
+			if (click.cancelBubble) guard.missed = "` + movedRow + `";
+		}, {once: true, capture: true});
+	};
 	on("pointerdown", (event) => {
 		try { aimed = %s } catch {}
 		if (!aimed?.contains(event.target)) return miss(event.target);
 		[down, pressed] = [event, event.target];
-		if (event.pointerType === "mouse" && document.activeElement.matches("textarea, input:not([type=checkbox])")) guard.abort();
+		if (event.pointerType === "mouse" && document.activeElement.matches("textarea, input:not([type=checkbox])")) release();
 	});
 	on("pointerup", (event) => {
 		if (!down) return;
@@ -63,12 +71,8 @@ const guardClickJS = `(() => {
 			a.id === "glide" && a.playState === "running" && a.effect.target.contains(aimed));
 		if (isTap && isGliding) return (guard.missed = "a row that glides"); // the click looks for its target later
 		if (isTap && harness.browserTimeOf(event) - harness.browserTimeOf(down) > 400) return (guard.missed = "it as a long press");
-		guard.abort();
 		guard.awaitsClick = isTap;
-		addEventListener("click", (click) => {
-			guard.awaitsClick = false;
-			if (click.cancelBubble) guard.missed = "` + movedRow + `";
-		}, {once: true, capture: true});
+		release();
 	});
 	on("pointercancel", () => (guard.missed = "it as a long press"));
 	for (const type of ["contextmenu", "dragstart"]) on(type, (event) => down?.pointerType === "touch" && event.preventDefault());

@@ -36,7 +36,8 @@ func TestTrash(t *testing.T) {
 	b.waitRows("Trip", "Trip")
 	b.waitStored("Trip", "title", "Oslo")
 
-	b.click(".gone button", chromedp.ClickCount(2))
+	x, y := b.centre(".gone button")
+	b.do(chromedp.MouseClickXY(x, y, chromedp.ClickCount(2)))
 	b.expect("a second click does nothing", query("dialog"), "null")
 
 	b.press("Put back")

@@ -25,6 +25,7 @@ type twins struct {
 var twinActions = []func(w *twins, open []place){
 	(*twins).typeLine, (*twins).typeLine, (*twins).correct, (*twins).tag, (*twins).redate, (*twins).redate,
 	(*twins).tick, (*twins).tick, (*twins).tickChore, (*twins).untick, (*twins).addSubtask, (*twins).move, (*twins).remakeTrip,
+	(*twins).skip, (*twins).undoStored,
 }
 
 // lineEnds are typed after a title.
@@ -32,7 +33,8 @@ var lineEnds = []string{"", " friday", " tomorrow 9am", " #shop", " monday 5pm #
 
 var chores = []string{"Pills", "Plants", "Dog"}
 
-// With one device, offline ends as online does, without a question. Meanwhile both screens show the same to-dos and the same chores' dates.
+// With one device, offline ends as online does, without a question. Meanwhile both screens show the same to-dos and the same chores' dates,
+// unless a toast says that the change waits.
 func TestOfflineEndsAsOnline(t *testing.T) {
 	programs := build(t)
 	first := testseed.Get(t)
@@ -84,13 +86,18 @@ func (w *twins) step() {
 	}
 	w.wake()
 	pick(w.story, twinActions)(w, w.openOn(w.offline))
+	saysItWaits := false
 	w.waitFor(func() string {
+		saysItWaits = strings.Contains(w.do(w.offline, "look", nil).Toast, " waits")
 		got, want := fmt.Sprint(w.openOn(w.offline)), fmt.Sprint(w.openOn(w.online))
-		if got != want {
+		if got != want && !saysItWaits {
 			return fmt.Sprintf("offline shows\n%s\nand online\n%s", got, want)
 		}
 		return ""
 	})
+	if saysItWaits {
+		w.reconnect()
+	}
 }
 
 // openOn returns the open to-dos on a screen, with the dates of the chores. It leaves out what only a node can know.
@@ -212,6 +219,25 @@ func (w *twins) untick([]place) {
 	w.both("takeBack", chore)
 }
 
+func (w *twins) skip([]place) { w.both("skip", object{"name": pick(w.story, chores)}) }
+
+// undoStored makes a change, lets the node store it, and undoes it without a connection.
+func (w *twins) undoStored(open []place) {
+	at := pick(w.story, open)
+	commands := []string{"tick", "correct", "delete"}
+	if slices.Contains(chores, at.Name) {
+		commands = append(commands, "skip")
+	}
+	if w.hasTrip && strings.HasPrefix(at.Name, "Task") {
+		commands = append(commands, "move")
+	}
+	w.both(pick(w.story, commands), object{"name": at.Name, "value": w.unique("Dentist"), "list": otherList(at)})
+	w.reconnect()
+	w.both("undo", nil)
+}
+
+func otherList(at place) string { return strings.Replace("hometrip", at.List, "", 1) }
+
 func (w *twins) addSubtask(open []place) {
 	parent := pick(w.story, open)
 	if !strings.HasPrefix(parent.Name, "Step") {
@@ -223,7 +249,7 @@ func (w *twins) addSubtask(open []place) {
 func (w *twins) move(open []place) {
 	at := pick(w.story, open)
 	if w.hasTrip && strings.HasPrefix(at.Name, "Task") {
-		w.both("move", object{"name": at.Name, "list": strings.Replace("hometrip", at.List, "", 1)})
+		w.both("move", object{"name": at.Name, "list": otherList(at)})
 	}
 }
 

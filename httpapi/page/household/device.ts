@@ -6,18 +6,20 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { due } from "../src/base/dates.ts";
 import type { Entry, InitialData } from "../src/base/types.ts";
 import { changedBy } from "../src/data/changed_by.ts";
-import { blockedChanges, type Change, dequeue, editList, entries, findEntry, guesses, outcomeHandlers, pending, quickAdd } from "../src/data/changes.ts";
+import { blockedChanges, type Change, dequeue, editList, entries, findEntry, guesses, outcomeHandlers, pending, quickAdd, undo } from "../src/data/changes.ts";
 import { keepLaterDates } from "../src/data/later_dates.ts";
 import { discard, outbox, post, startOutbox, targetOf } from "../src/data/outbox.ts";
+import { followFilter } from "../src/data/searches.ts";
 import { fullyLoaded } from "../src/data/store.ts";
 import { connected } from "../src/data/stream.ts";
 import { canReopen, caseless, indexOf } from "../src/data/suggestions.ts";
 import { initData, synchronize } from "../src/data/sync.ts";
 import { deleteDone } from "../src/data/whole_list.ts";
 import { reopenSuggestion } from "../src/screens/reopen_suggestion.ts";
-import { complete, moveToList, setFields, takeBack } from "../src/ui/actions.ts";
+import { complete, deleteEntries, moveToList, setFields, skip, takeBack } from "../src/ui/actions.ts";
 import { saveWhens } from "../src/ui/schedule.ts";
 import { addSection, moveSection, renameSection, sectionNames } from "../src/ui/section_edits.ts";
+import { currentToast } from "../src/ui/toast.ts";
 import { readWhens } from "../src/ui/when_words.ts";
 import { retry } from "../src/screens/retry.ts";
 
@@ -45,7 +47,13 @@ machine.onRequest = () => {
 outcomeHandlers.dropped = (c, text) => (told[c.n] = text);
 outcomeHandlers.failed = (text) => (told[sending] = text);
 const confirmed: Record<number, boolean> = {};
-outcomeHandlers.made = (c, stored) => (confirmed[c.n] = Boolean(stored));
+const announce = outcomeHandlers.made;
+outcomeHandlers.made = (c, stored, wasAnnounced) => {
+  confirmed[c.n] = Boolean(stored);
+  if (!c.typed) announce(c, stored, wasAnnounced); // the toast of a new to-do looks at the rows
+};
+
+let filter: ReturnType<typeof followFilter> | undefined; // of the open filter screen
 
 function question(c: Change) {
   const { list = "", id = 0, set = {} } = c.edits?.[0] ?? {};
@@ -63,7 +71,8 @@ function screen() {
   const waiting = pending().map((c) => c.n);
   const stuckComments = outbox().filter((w) => w.stuck).length;
   const shopping = { items: items().toSorted((a, b) => a.id - b.id), confirmed, comments: outbox().length - stuckComments, stuckComments };
-  return { ...shopping, ...alone, cut: requestsLeft < 0, connected: connected(), loaded: fullyLoaded(), todos, sections: sectionNames(list), waiting, questions: blockedChanges().map(question), told };
+  const texts = { toast: currentToast()?.text, filtered: filter?.found()?.isOld ? ["old"] : filter?.found()?.entries.map((e) => e.title) };
+  return { ...shopping, ...alone, ...texts, cut: requestsLeft < 0, connected: connected(), loaded: fullyLoaded(), todos, sections: sectionNames(list), waiting, questions: blockedChanges().map(question), told };
 }
 
 const blocked = (n: number) => blockedChanges().find((c) => c.n === n);
@@ -100,6 +109,9 @@ const commands = {
   addTag: ({ name, value }) => setTags(name, (tags) => [...tags, value]),
   removeTag: ({ name, value }) => setTags(name, (tags) => tags.filter((tag) => tag !== value)),
   takeBack: ({ name }) => takeBack(todo(name)),
+  skip: ({ name }) => skip(todo(name)),
+  delete: ({ name }) => deleteEntries([todo(name)]),
+  undo: () => undo(),
   move: ({ name, list }) => moveToList([todo(name)], list),
   addList: ({ list }) => editList({ op: "add", list }, list),
   deleteList: ({ list }) => editList({ op: "delete", list }, list),
@@ -130,9 +142,11 @@ initData(start);
 await new Promise<void>((subscribed) => void synchronize(start, { inBackground: () => false, onItem() {}, subscribed }));
 await startOutbox();
 await keepLaterDates();
+if (process.env.FILTER) filter = followFilter(() => process.env.FILTER, () => ({}));
 
 for await (const line of createInterface({ input: process.stdin })) {
   const command = JSON.parse(line);
+  if (command.do !== "look") currentToast.set(undefined);
   await commands[command.do](command);
   console.log(JSON.stringify(screen()));
 }

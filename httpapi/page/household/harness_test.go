@@ -55,6 +55,7 @@ type person struct {
 	hangs        bool // the link is dead, but the device takes it for working
 	closed       bool // the app
 	basket       basket
+	freshOn      string   // the day on which the filter screen was last checked, "" after a time offline
 	queue        []change // made, and not yet at the node
 	ticked       []string // the names of the to-dos that those changes tick
 
@@ -82,6 +83,9 @@ type screen struct {
 
 	Open       []place // of all lists
 	KnowsDates bool    // the page has the later dates of all repeats
+
+	Toast    string   // of the last command
+	Filtered []string // the titles that the story's filter finds
 }
 
 // place is an open to-do of any list.
@@ -175,7 +179,7 @@ func (s *story) openPage(p *person, env ...string) {
 	p.page = exec.CommandContext(s.t.Context(), "node", filepath.Join(s.programs, "device.mjs"))
 	p.page.Env = append(os.Environ(), "ORIGIN=http://"+s.node.HTTP, "COOKIE="+p.cookie, "LIST="+p.list, "TZ="+p.zone.String(),
 		"DATABASE="+filepath.Join(s.dir, p.name+".json"), fmt.Sprint("NOW=", s.now.UnixMilli()), fmt.Sprint("ONLINE=", p.online),
-		fmt.Sprint("HANGS=", p.hangs))
+		fmt.Sprint("HANGS=", p.hangs), "FILTER="+s.filter)
 	p.page.Env = append(p.page.Env, env...)
 	p.page.Stderr = &p.errors
 	in, err := p.page.StdinPipe()

@@ -8,6 +8,7 @@ package household_test
 import (
 	"fmt"
 	"math/rand/v2"
+	"net/url"
 	"os"
 	"slices"
 	"strconv"
@@ -40,6 +41,7 @@ type story struct {
 	node          *localnode.Node
 	now           time.Time
 	people        []*person
+	filter        string // open on each device, if there is one
 	serial        int
 	log           []string
 }
@@ -53,6 +55,7 @@ func TestHousehold(t *testing.T) {
 		t.Run(fmt.Sprint("seed ", first+i), func(t *testing.T) {
 			t.Parallel()
 			s := &story{t: t, programs: programs, dir: t.TempDir(), rand: rand.New(rand.NewPCG(first+i, 0))}
+			s.filter = "today"
 			s.moveIn()
 			s.firstTrip()
 			for step := range steps {
@@ -194,6 +197,7 @@ func (s *story) step() {
 		s.do(p, "closeDatabase", nil)
 	}
 	s.wake()
+	s.checkFresh()
 	if dice >= 28 {
 		pick(s, actions)(s, p, s.do(p, "look", nil))
 	}
@@ -223,6 +227,33 @@ func (s *story) wake() {
 		s.waitFor(func() string { // a step is minutes long, so the page has time to notice
 			if s.do(p, "look", nil).Connected != p.online {
 				return fmt.Sprintf("the page of %s has not noticed that online is %v", p.name, p.online)
+			}
+			return ""
+		})
+	}
+}
+
+// checkFresh checks that the filter screen has the rows of a fresh load after a reconnection, and after a midnight.
+func (s *story) checkFresh() {
+	for _, p := range s.people {
+		today := s.now.In(p.zone).Format(time.DateOnly + " MST")
+		if !p.online {
+			p.freshOn = ""
+		}
+		if !p.online || p.freshOn == today {
+			continue
+		}
+		p.freshOn = today
+		query := url.Values{"filter": {s.filter}, "tz": {p.zone.String()}, "sort": {"due,order"}}
+		s.waitFor(func() string {
+			var fresh struct{ Entries []struct{ Title string } }
+			s.call(p, "GET", "/v1/entries?"+query.Encode(), nil, &fresh)
+			var want []string
+			for _, e := range fresh.Entries {
+				want = append(want, e.Title)
+			}
+			if got := s.do(p, "look", nil).Filtered; !slices.Equal(got, want) {
+				return fmt.Sprintf("the filter of %s shows %v, and a fresh load %v", p.name, got, want)
 			}
 			return ""
 		})

@@ -30,7 +30,6 @@ import { upcomingScreen } from "./screens/upcoming.ts";
 import { policy } from "./ui/on_demand.ts";
 import { screenOnDemand } from "./screens/screen_loader.ts";
 import { mineScreen } from "./screens/mine.ts";
-import { watchRows } from "./screens/moving_rows.ts";
 import type { InitialData } from "./base/types.ts";
 
 function screenFor({ view, list, query }: Route): ScreenSpec {
@@ -78,7 +77,6 @@ function show(start: InitialData): Promise<unknown> {
   render();
   flush();
   void painted().then(() => {
-    watchRows(document.querySelector("main")!);
     preloadDetails();
     deleteOldDrafts();
     import("./screens/attention.ts").then((m) => m.speakUp(followers), () => {});

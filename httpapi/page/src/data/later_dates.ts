@@ -51,7 +51,33 @@ const ruleOf = (e: Fields): string => `${e.repeat?.replace(/COUNT=\d+/, "")} ${e
 /** isOnSeries reports whether a to-do is at one of the dates of a series, so that the later ones still hold. */
 function isOnSeries(e: Entry, { rule, first, dates }: Series): boolean {
   if (rule !== ruleOf(e)) return false;
-  return e.repeat_from === "done" || [first, ...dates].some(({ date, time }) => date === e.date && time === e.time);
+  const days = [e.date, regularDate(e)];
+  return e.repeat_from === "done" || [first, ...dates].some(({ date, time }) => days.includes(date) && time === e.time);
+}
+
+/** The repeats that waiting changes bring back, such as an undo, by their key. */
+const broughtBack = computed(() => {
+  const all = inEffect(pending()).flatMap((c) => c.before ?? []);
+  return new Map(all.filter((e) => e.repeat).map((e) => [keyOf(e.list, e.id), e]));
+});
+
+const maxFormer = 4; // series of one to-do
+
+/** The series that this visit has had, by the key of their to-do and the newest last. An undo may need one again. */
+const former = new Map<string, Series[]>();
+
+const revOf = ({ etag }: Series): number => Number(etag?.split(".")[1]);
+
+/** keepFormer records the coming dates, and returns to earlier ones for a repeat that is brought back. */
+function keepFormer(): void {
+  for (const [key, series] of Object.entries(coming())) {
+    const known = former.get(key) ?? [];
+    if (series && !known.includes(series)) former.set(key, [...known, series].slice(-maxFormer));
+  }
+  for (const [key, e] of broughtBack()) {
+    const series = former.get(key)?.findLast((one) => revOf(one) <= e.rev && isOnSeries(e, one));
+    if (series && series !== coming()[key]) coming.set({ ...coming(), [key]: series });
+  }
 }
 
 /** The waiting edits other than postponements, by the key of their to-do. */
@@ -68,7 +94,7 @@ const movesDate = ({ set, old }: Edit): boolean => set?.date !== undefined && se
  */
 function datesIn(all: AllSeries, e: Shown): When[] {
   const { list, id } = e.id < 0 ? targetOf(e) : e;
-  const stored = storedEntry(list, id);
+  const stored = broughtBack().get(keyOf(list, id)) ?? storedEntry(list, id);
   const series = all[keyOf(list, id)];
   if (!stored || !series || !isOnSeries(stored, series)) return [];
   if (e.repeat_from !== stored.repeat_from || e.repeat !== stored.repeat) return [];
@@ -98,22 +124,26 @@ export function laterDates(e: Entry): When[] {
   return [...near, ...far].filter(({ date }) => date > (e.date ?? "") && date >= from && date <= to);
 }
 
-/** nextDate returns the date to which a tick leads now. A repeat that counts from its completion gets the gap between two dates. */
-function nextDate(e: Entry): When | undefined {
+/**
+ * nextDate returns the date to which a tick or a skip leads now. A repeat that counts from its completion gets the gap between
+ * two dates. If it is skipped early, that counts from its date.
+ */
+function nextDate(e: Entry, isSkip: boolean): When | undefined {
   const dates = datesIn(coming(), e);
   const day = dayAt(new Date().toISOString());
   if (e.repeat_from === "done") {
     const [first, second] = dates;
-    return second && { date: addDays(day, daysBetween(first.date, second.date)), time: e.time, tz: e.tz };
+    const from = isSkip && e.date && e.date > day ? e.date : day;
+    return second && { date: addDays(from, daysBetween(first.date, second.date)), time: e.time, tz: e.tz };
   }
   const isAhead = (one: When): boolean =>
     one.time ? dueInstant({ ...one, list: e.list }) > Date.now() : one.date > day;
   return dates.find(isAhead);
 }
 
-/** afterTick returns the fields that a repeat shows while its tick waits. The node's result replaces them. */
-function afterTick(e: Entry): Fields | undefined {
-  const next = e.repeat ? nextDate(e) : undefined;
+/** nextFields returns the fields that a repeat shows while its tick or skip waits. The node's result replaces them. */
+function nextFields(e: Entry, isSkip: boolean): Fields | undefined {
+  const next = e.repeat ? nextDate(e, isSkip) : undefined;
   if (!next) return undefined;
   const { date, time, tz } = next;
   const [current, following = current] = turnOrder(e, () => true);
@@ -121,7 +151,7 @@ function afterTick(e: Entry): Fields | undefined {
     date,
     ...(e.time !== time && { time: time ?? "", tz: tz ?? "" }),
     ...(e.start && { start: addDays(e.start, daysBetween(e.date ?? date, date)) }),
-    ...(e.rotation && { assignee: following }),
+    ...(e.rotation && !isSkip && { assignee: following }),
   };
 }
 
@@ -196,8 +226,10 @@ function distantNeed(): Need | undefined {
 export async function keepLaterDates(): Promise<void> {
   const saved = (await dbGet<AllSeries>("picture", "later dates")) ?? {};
   coming.set(saved);
-  guesses.afterTick = afterTick;
+  guesses.afterTick = (e) => nextFields(e, false);
+  guesses.afterSkip = (e) => nextFields(e, true);
   scope(() => effect(() => void (coming() !== saved && dbPut("picture", "later dates", coming()))));
+  scope(() => effect(keepFormer));
   void keepReading(coming, comingNeed);
   void keepReading(distant, distantNeed);
 }

@@ -45,7 +45,8 @@ function touchedBy(changes: Change[]): (e: Entry) => boolean {
     ...edits.flatMap(({ uid }) => uid ?? []),
   ]);
   const withSubtasks = edits.filter(({ op, next }) => op === "delete" || op === "move" || next);
-  const lists = new Set([...changes.flatMap((c) => c.whole?.list ?? []), ...withSubtasks.map(({ list }) => list)]);
+  const inLists = [...withSubtasks, ...changes.flatMap<{ list: string }>((c) => c.removes ?? c.whole ?? [])];
+  const lists = new Set(inLists.map(({ list }) => list));
   return (e) => ids.has(e.id) || (uids.size > 0 && uids.has(e.uid ?? "")) || (lists.size > 0 && lists.has(e.list));
 }
 
@@ -72,7 +73,7 @@ export function overlayEntries(stored: Entry[], changes: Change[], today = ""): 
   return { entries: gone.size ? entries.filter((e) => !gone.has(e)) : entries, deleted };
 }
 
-/** patched returns a to-do after a patch or a hand-over that was made at a time. */
+/** patched returns a to-do after a patch, a skip or a hand-over that was made at a time. */
 function patched(e: Entry, { op, set, line, next }: Edit, at: string): Entry {
   const due = set?.date && e.due && !set.time ? set.date + e.due.slice(10) : undefined; // keeps the zone's offset
   return {
@@ -142,7 +143,7 @@ function applyChanges(stored: Entry[], changes: Change[], today: string): Overla
     }
     if (!e) return;
     if (op === "reopen") put({ ...e, reopened: true });
-    if (op === "patch" || op === "hand_over") put(patched(e, edit, c.at));
+    if (op === "patch" || op === "skip" || op === "hand_over") put(patched(e, edit, c.at));
     if (next?.date && e.date) {
       const later = Date.parse(next.date) - Date.parse(e.date);
       for (const step of descendants(e)) put(reopened(step, later));
@@ -155,6 +156,11 @@ function applyChanges(stored: Entry[], changes: Change[], today: string): Overla
   for (const c of changes) {
     subtasks = undefined;
     c.before?.forEach(put);
+    for (const { list, id, isTrashed } of c.removes ?? []) {
+      const e = all.get(keyOf(list, id));
+      if (e && isTrashed) deleted.set(keyOf(list, id), { ...e, deleted: c.at });
+      else if (e) [e, ...descendants(e)].forEach(take);
+    }
     if (c.typed && !uids.has(uidOf(c))) put(draftOf(c, c.typed, today));
     if (c.whole) applyToList(c.whole);
     for (const edit of c.edits ?? []) applyEdit(c, edit);

@@ -13,6 +13,7 @@ type Occurrence = Pick<Entry, "list" | "id" | "date" | "completed">;
 /** A Ring is the latest reminder of a to-do. An answered one is kept, because the stream may deliver it again after a reload. */
 export interface Ring extends Occurrence {
   at: string;
+  time?: string; // of the to-do, "" for none; releases up to 0.13.0 save none
   listId?: string; // it outlasts a rename
   answered?: boolean;
 }
@@ -51,9 +52,10 @@ export function loadRings(): Promise<void> {
 }
 
 /** addRing records a reminder, unless the same or a later one of its to-do has rung. */
-export async function addRing({ list, id, date, completed }: Occurrence, at: string): Promise<void> {
+export async function addRing(todo: Occurrence & Pick<Entry, "time">, at: string): Promise<void> {
+  const { list, id, date, time = "", completed } = todo;
   await loadRings();
-  const ring = { list, id, date, completed, at, listId: lists().get(list)?.id };
+  const ring = { list, id, date, time, completed, at, listId: lists().get(list)?.id };
   if (rings().some((r) => isOf(r, ring) && Date.parse(r.at) >= Date.parse(at))) return;
   store([...rings().filter((r) => !isOf(r, ring)), ring].slice(-maxRings));
 }
@@ -61,10 +63,11 @@ export async function addRing({ list, id, date, completed }: Occurrence, at: str
 /** answer ends a reminder. */
 export const answer = (ring: Ring): void => store(rings().map((r) => (isOf(r, ring) ? { ...r, answered: true } : r)));
 
-/** isOpen reports whether a reminder needs an answer. A tick, a new date or a snooze from elsewhere is one. */
+/** isOpen reports whether a reminder needs an answer. A tick, a new date or time, or a snooze from elsewhere is one. */
 function isOpen(ring: Ring): boolean {
   const e = ring.answered ? undefined : findEntry(ring.list, ring.id);
   if (!e || e.done || e.date !== ring.date || e.completed !== ring.completed) return false;
+  if (ring.time !== undefined && ring.time !== (e.time ?? "")) return false;
   return !snoozes().some((s) => isOf(s, ring) && Date.parse(s.until) > Date.parse(ring.at));
 }
 

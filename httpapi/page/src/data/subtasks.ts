@@ -2,17 +2,14 @@
 
 import type { Entry } from "../base/types.ts";
 import { getUpTo } from "./pages.ts";
-import { historyId, putEntry } from "./store.ts";
+import { putEntry, withDoneSubtasks } from "./store.ts";
 
 const maxDone = 2000; // subtasks of a list
 
-const asked = new Set<string>();
-
 /** needDoneSubtasks reads the done subtasks of a list once, when a node answers. The stream brings later changes. */
 export function needDoneSubtasks(list: string): void {
-  const key = `${historyId()} ${list}`;
-  if (asked.has(key)) return;
-  asked.add(key);
+  if (withDoneSubtasks.has(list)) return;
+  withDoneSubtasks.add(list);
   const path = `/v1/lists/${encodeURIComponent(list)}/entries`;
   getUpTo<"entries", Entry>(maxDone, "entries", path, { filter: "done & has:parent" }, { timeout: 0 }).then(
     (page) => page.entries.forEach(putEntry),

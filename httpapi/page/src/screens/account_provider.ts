@@ -1,6 +1,7 @@
 // The part of the account screen for an OpenID Connect provider: linking, unlinking and a first password.
 
 import { h } from "../base/view.ts";
+import { onRefresh } from "../data/refresh.ts";
 import { route } from "../data/route.ts";
 import { requestWithCookie, signedInAs } from "../data/session.ts";
 import { toast } from "../ui/toast.ts";
@@ -63,8 +64,19 @@ function showOutcome(box: HTMLElement): void {
 }
 
 /** addProvider adds a section after that of the password. It replaces the password's form if the user has no password. */
-export async function addProvider(password: HTMLElement): Promise<void> {
-  const ways = await requestWithCookie<Ways>("GET", path).catch((): Ways => ({})); // offline
+export function addProvider(password: HTMLElement): void {
+  let isShown = false;
+  const load = async (): Promise<void> => {
+    const ways = await requestWithCookie<Ways>("GET", path).catch(() => undefined);
+    if (!ways || isShown) return;
+    isShown = true;
+    showWays(password, ways);
+  };
+  void load();
+  onRefresh(() => isShown || load());
+}
+
+function showWays(password: HTMLElement, ways: Ways): void {
   if (ways.no_password) password.querySelector("form")?.replaceWith(...firstPassword(ways));
   if (!ways.label || !password.isConnected) return;
   const box = h("div", { class: "provider" });

@@ -7,6 +7,7 @@ import { get } from "../data/client.ts";
 import { displayName } from "../data/names.ts";
 import { writersOf } from "../data/people.ts";
 import { problemText } from "../data/problems.ts";
+import { onRefresh } from "../data/refresh.ts";
 import { entryPath } from "../data/route.ts";
 import { holdsValues } from "../data/store.ts";
 import { peopleTexts } from "../ui/assignee.ts";
@@ -55,14 +56,16 @@ export function showActivity(list: string): void {
   const problem = signal("");
   const none = isGuest(list) ? t.noneForGuest : t.none;
   let reads = 0;
-  const read = async (by: string, cursor: string): Promise<void> => {
+  /** read adds a page to the changes. Without a cursor it replaces them, by at least so many if there are enough. */
+  const read = async (by: string, cursor: string, atLeast = 0): Promise<void> => {
     const number = ++reads;
     const found: Change[] = [];
     const before = cursor ? changes() : [];
     busy.set(true);
     problem.set("");
     try {
-      for (let left = maxRequests; left > 0 && found.slice(-1).every(sectionMove); left--) {
+      const lacksMore = (): boolean => found.length < atLeast || found.slice(-1).every(sectionMove);
+      for (let left = maxRequests + atLeast / pageSize; left > 0 && lacksMore(); left--) {
         const query = { limit: String(pageSize), ...(by && { by }), ...(cursor && { cursor }) };
         const page = await get<{ changes: Change[]; next?: string }>(
           `/v1/lists/${encodeURIComponent(list)}/activity`,
@@ -77,8 +80,10 @@ export function showActivity(list: string): void {
       next.set(cursor);
     } catch (error) {
       if (number !== reads) return;
-      changes.set(before);
-      next.set(cursor || undefined);
+      if (atLeast === 0) {
+        changes.set(before);
+        next.set(cursor || undefined);
+      }
       problem.set(problemText(error));
     }
     busy.set(false);
@@ -100,6 +105,7 @@ export function showActivity(list: string): void {
         ...byDay.flatMap(([day, some]) => [h("h3", {}, dayText(day)), h("ol", {}, ...rows(list, some))]),
       );
     });
+    onRefresh(() => read(person.value, "", changes().length));
     const more = (): unknown => busy() || read(person.value, next() ?? "");
     return h(
       "div",

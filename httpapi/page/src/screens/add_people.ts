@@ -1,11 +1,13 @@
 // The people whom a typed line names with @.
 
-import { people } from "../data/accounts.ts";
+import { untrack } from "../base/view.ts";
+import { people, refreshPeople } from "../data/accounts.ts";
 import { atNames, nameKey } from "../data/at_names.ts";
 import { displayName } from "../data/names.ts";
-import { peopleOf, writersOf } from "../data/people.ts";
+import { peopleOf, rereadWriters, writersOf } from "../data/people.ts";
 import { todoLists } from "../data/preferences.ts";
 import { signedInAs } from "../data/session.ts";
+import { connected } from "../data/stream.ts";
 import { listTitle } from "../ui/row.ts";
 import { isShared, mayWrite } from "../ui/sharing.ts";
 
@@ -24,10 +26,22 @@ function matching(accounts: string[], word: string): string[] {
   return exact.length ? exact : accounts.filter((name) => nameKey(displayName(name)).startsWith(`${typed} `));
 }
 
+const rereadPause = 3000; // ms
+let rereadAt = -rereadPause;
+
+/** rereadNames reads the names of a list's people again. A new name makes no event. */
+function rereadNames(list: string): void {
+  if (!connected() || performance.now() - rereadAt < rereadPause) return;
+  rereadAt = performance.now();
+  refreshPeople();
+  rereadWriters(list);
+}
+
 /** writerNamed returns the first of some @ words that names exactly one writer of a shared list. */
 export function writerNamed(list: string, atWords: string[]): { assignee: string; word: string } | undefined {
   for (const word of isShared(list) ? atWords : []) {
     const found = matching(writersOf(list) ?? [], word);
+    if (found.length === 0) untrack(() => rereadNames(list));
     if (found.length === 1) return { assignee: found[0], word };
   }
   return undefined;

@@ -8,6 +8,7 @@ import { isInstalled } from "../data/install.ts";
 import { endMinorities } from "../data/minority.ts";
 import { followNews, keepNews } from "../data/news.ts";
 import { preferences } from "../data/preferences.ts";
+import { onRefresh } from "../data/refresh.ts";
 import { loadRings, ringing } from "../data/ringing.ts";
 import { signedInAs } from "../data/session.ts";
 import { connected } from "../data/stream.ts";
@@ -21,6 +22,7 @@ import { showLostTargets } from "./lost_targets.ts";
 import { forgetDeclinedZone, offersZone, showZoneOffer } from "./own_zone.ts";
 import { showReminderCards } from "./reminder_card.ts";
 import { offerRowButtons } from "./row_buttons.ts";
+import { guardTaps } from "./second_tap.ts";
 import { showUnconfirmedTargets } from "./unconfirmed_targets.ts";
 
 /** needsSteps reports whether the user is a newcomer, or has a default reminder that no target gets. */
@@ -46,7 +48,9 @@ async function greet(): Promise<void> {
 /** speakUp starts them. followers are called for each item of the stream. */
 export function speakUp(followers: ((item: Item) => void)[]): void {
   const main = document.querySelector("main") as HTMLElement;
+  guardTaps(main);
   offerRowButtons(main);
+  onRefresh(() => readReminders().catch(() => {}));
   announceArrivals(document.querySelector(".toasts") as HTMLElement);
   keepLastScreen();
   sendComments();

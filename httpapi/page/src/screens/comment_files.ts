@@ -21,12 +21,13 @@ export interface ShownFile {
   name: string;
   type: string;
   size: number;
+  isStored?: boolean;
   read(): Promise<ArrayBuffer>;
 }
 
 /** fileOf returns the file of a stored comment. */
 export const fileOf = (e: Address, { id, attachment: file }: Comment): ShownFile | undefined =>
-  file && { ...file, read: () => readFile(e, id, file) };
+  file && { ...file, isStored: true, read: () => readFile(e, id, file) };
 
 /** plainName replaces the characters that reverse the direction of text, and so could disguise the end of a name. */
 export const plainName = (name: string): string => name.replace(/[\u202a-\u202e\u2066-\u2069]/g, "_");
@@ -84,9 +85,9 @@ function whenSeen(node: Element, load: () => Promise<unknown>): void {
   });
 }
 
-function enlarge(file: ShownFile, label: string, src: string): void {
+function enlarge(file: ShownFile, label: string, src: string): HTMLDialogElement {
   const button = h("button", { class: "btn plain", onclick: () => save(file).catch(report) }, words.save);
-  sheet({ title: label, class: "enlarged", full: true }, zoomable(src, label), button);
+  return sheet({ title: label, class: "enlarged", full: true }, zoomable(src, label), button);
 }
 
 /** fileButton shows a picture, which a tap enlarges, or the name of another file, which a tap saves. label describes a picture. */
@@ -94,8 +95,13 @@ export function fileButton(file: ShownFile, label: string): HTMLElement {
   const { url, load, held } = picture();
   const [busy, broken] = [signal(false), signal(false)];
   const shows = (): boolean => url() !== "" && !broken();
+  let enlarged: HTMLDialogElement | undefined;
+  if (file.isStored) onCleanup(() => enlarged?.close()); // a waiting file leaves too when it is stored
   const onclick = async (): Promise<void> => {
-    if (shows()) return enlarge(file, label, url());
+    if (shows()) {
+      enlarged = enlarge(file, label, url());
+      return;
+    }
     if (busy()) return;
     busy.set(true);
     await (isPicture(file.type) && !broken() ? load(file, true) : save(file)).catch(report);

@@ -3,6 +3,7 @@
 import { dayAt, fullDay, shortDay } from "../base/dates.ts";
 import { each, h, signal } from "../base/view.ts";
 import { problemText } from "../data/problems.ts";
+import { onRefresh } from "../data/refresh.ts";
 import { requestWithCookie } from "../data/session.ts";
 import { listTitle } from "../ui/row.ts";
 import { toast } from "../ui/toast.ts";
@@ -68,6 +69,7 @@ export function readCredentials(ended?: (id: string) => void): Credentials {
     return h("li", {}, about, button);
   };
   void reload();
+  onRefresh(reload);
   return {
     reload,
     list(kind) {

@@ -5,6 +5,7 @@ import { computed, effect, signal, stable, untrack } from "../base/view.ts";
 import { findEntry, rowKey } from "../data/changes.ts";
 import { get } from "../data/client.ts";
 import { findMoved } from "../data/moved.ts";
+import { onRefresh } from "../data/refresh.ts";
 import { route } from "../data/route.ts";
 import { hasGap, historyId, putEntry, storedEntry, whenChecked } from "../data/store.ts";
 import { carryPlace } from "../ui/place.ts";
@@ -69,6 +70,7 @@ export function watchEntry(first: Address, onMove: (to: Address) => void): OpenE
       .then(() => get<Entry>(`/v1/lists/${encodeURIComponent(address().list)}/entries/${address().id}`))
       .then(putEntry, onRefusal);
   if (!known()) void read();
+  onRefresh(() => known() || read());
   const mayBeLeftOut = stable(() => !known() && hasGap(address().list)); // a reload drops the to-dos above the limit
   effect(() => mayBeLeftOut() && read());
   return { known, isMissing, address };

@@ -7,6 +7,7 @@ import { findEntry, quickAdd } from "../data/changes.ts";
 import { get } from "../data/client.ts";
 import { inOrder, subtasksOf } from "../data/listed.ts";
 import { keepTypedFor } from "../data/moved.ts";
+import { onRefresh } from "../data/refresh.ts";
 import { entryPath } from "../data/route.ts";
 import { keyOf, putEntry } from "../data/store.ts";
 import { toggleDone } from "../ui/actions.ts";
@@ -74,6 +75,7 @@ export function subtasks(e: () => Entry): HTMLElement {
   effect(() => {
     if (mayRequest()) untrack(() => readDoneSubtasks(e()));
   });
+  onRefresh(() => readDoneSubtasks(e()));
 
   const all = computed(() => inOrder(subtasksOf(e())));
   const list = h("ul", { class: "sub" });

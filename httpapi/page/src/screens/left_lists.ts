@@ -5,6 +5,7 @@ import type { List } from "../base/types.ts";
 import { h } from "../base/view.ts";
 import { get } from "../data/client.ts";
 import { problemText } from "../data/problems.ts";
+import { onRefresh } from "../data/refresh.ts";
 import { openShare } from "./share_sheet.ts";
 
 const t = TEXTS("leftLists");
@@ -30,9 +31,12 @@ function listRow({ name, title = name.replace(/.*\//, ""), open }: List): HTMLEl
 /** leftLists returns the lists of a removed person, each with a button that hands it over. */
 export function leftLists(person: string): HTMLElement {
   const rows = h("ul", { class: "left" });
-  listsOf(person).then(
-    (all) => rows.append(...all.map(listRow)),
-    (error) => rows.append(h("li", { class: "late" }, problemText(error))),
-  );
+  const load = (): Promise<void> =>
+    listsOf(person).then(
+      (all) => rows.replaceChildren(...all.map(listRow)),
+      (error) => rows.replaceChildren(h("li", { class: "late" }, problemText(error))),
+    );
+  void load();
+  onRefresh(load);
   return rows;
 }

@@ -6,6 +6,7 @@ import { pending } from "../data/changes.ts";
 import { get } from "../data/client.ts";
 import { doneRows, heldTest, withDoneRow, withHold } from "../data/holds.ts";
 import { byTime, inList, inOrder, openIn } from "../data/listed.ts";
+import { onRefresh } from "../data/refresh.ts";
 import { hasGap, lastRemoval, lists } from "../data/store.ts";
 import { needDoneSubtasks } from "../data/subtasks.ts";
 import { countIn } from "../ui/list_links.ts";
@@ -38,16 +39,19 @@ function countStoredDone(list: string, open: () => number): () => number {
   let reads = 0; // only the latest counts
   const listed = stable(() => doneIn(lists().get(list))); // as of the last read of all lists
   effect(() => count.set(listed()));
-  effect(() => {
-    if (pending().length > 0 || state() === before) return;
-    before = state();
-    if (reads > 0 && untrack(count) === 0) return;
+  const load = (): void => {
     const read = ++reads;
     get<List>(`/v1/lists/${encodeURIComponent(list)}`).then(
       (now) => read === reads && count.set(doneIn(now)),
       () => {},
     );
+  };
+  effect(() => {
+    if (pending().length > 0 || state() === before) return;
+    before = state();
+    if (reads === 0 || untrack(count) > 0) load();
   });
+  onRefresh(load);
   return count;
 }
 

@@ -1,8 +1,8 @@
-// Lets rows glide to a new place, and ignores a tap on a row that has just moved under the finger.
+// Lets rows glide to a new place, and tells second_tap.ts which of them have just moved under the finger.
 //
 // It compares the layout before and after each change of the screen, so it need not know what moved the rows.
 
-const reaction = 500; // ms; a tap that begins sooner after a move was aimed before it
+export const reaction = 500; // ms; a tap that begins sooner after a move was aimed before it
 const glide = { id: "glide", duration: 200, easing: "ease-out" };
 const movers = ":is(li.row, h2:has(+ .list), summary:has(+ .list)):not(.board h2, .columns h2, details:not([open]) li)";
 const reducedMotion = matchMedia("(prefers-reduced-motion: reduce)");
@@ -58,8 +58,8 @@ function cameUnder(node: HTMLElement, touch: PointerEvent, { view, scrollTop }: 
   return y < 0 || y >= node.offsetHeight;
 }
 
-/** watchRows follows the rows in an element, on whichever screen it shows. */
-export function watchRows(main: HTMLElement): void {
+/** watchRows follows the rows in an element, on whichever screen it shows. It returns a test for a touch on a moved row. */
+export function watchRows(main: HTMLElement): (target: Element, touch: PointerEvent) => boolean {
   let layout: Layout | undefined;
   let frame = 0; // while a change is not measured yet
   const measure = (): void => {
@@ -82,21 +82,11 @@ export function watchRows(main: HTMLElement): void {
     if (layout && !frame) layout.scrollTop = layout.scroller.scrollTop;
   };
   main.addEventListener("scroll", onScroll, { capture: true, passive: true });
-
-  // A mouse hovers before it clicks, and data/steady.ts keeps the rows still for it.
-  let touch: PointerEvent | undefined;
-  const onDown = (event: PointerEvent): void => {
-    touch = event.pointerType === "mouse" ? undefined : event;
-  };
-  const onClick = (event: MouseEvent): void => {
-    const node = (event.target as Element).closest?.<HTMLElement>(movers);
-    if (!touch || !node || event.detail === 0) return; // 0 is a key or a screen reader
-    if (frame) measure();
-    if (!layout || !cameUnder(node, touch, layout)) return;
-    event.preventDefault();
-    event.stopPropagation();
-  };
-  addEventListener("pointerdown", onDown, true);
-  addEventListener("click", onClick, true);
   measure();
+
+  return (target, touch) => {
+    const node = target.closest<HTMLElement>(movers);
+    if (node && frame) measure();
+    return Boolean(node && layout && cameUnder(node, touch, layout));
+  };
 }

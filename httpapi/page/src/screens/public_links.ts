@@ -4,6 +4,7 @@ import { dayAt, fullDay } from "../base/dates.ts";
 import { t } from "../base/messages.ts";
 import { type Child, each, h, signal } from "../base/view.ts";
 import { orderedLists, preferences } from "../data/preferences.ts";
+import { onRefresh } from "../data/refresh.ts";
 import { requestWithCookie, signedInAs } from "../data/session.ts";
 import { readLists } from "../data/store.ts";
 import { listTitle } from "../ui/row.ts";
@@ -85,6 +86,7 @@ function editor({ path, name, fields, button, options, about, changed }: Editor)
   );
   const first = task();
   void first.run(load);
+  onRefresh(() => first.run(load));
   const form = h(
     "form",
     { class: "stack", onsubmit: submitTo(job, make) },

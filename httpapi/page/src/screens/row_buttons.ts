@@ -24,7 +24,7 @@ export function offerRowButtons(main: HTMLElement): void {
     const hidden = (e = movable()): boolean => !e || !fits(e);
     const onclick = (event: MouseEvent): void => {
       const e = movable();
-      if (e && !event.defaultPrevented && event.detail < 2) act(e); // a double click would move the next row too
+      if (e && !event.defaultPrevented) act(e);
     };
     const props = { name: symbol, tabindex: -1, "aria-label": label, title: label, hidden, onclick };
     return h("button", props, icon(symbol));

@@ -1,19 +1,19 @@
 // The search and filter screens. The node runs the queries. Search shows the loaded to-dos at once, and adds the node's below them.
 
-import { computed, effect, h, icon, onCleanup, signal, untrack } from "../base/view.ts";
+import { computed, effect, h, icon, signal, untrack } from "../base/view.ts";
 import { outage } from "../data/client.ts";
 import { defaultList } from "../ui/add_field.ts";
 import { entries, findEntry, quickAdd, rowKey } from "../data/changes.ts";
-import { zone } from "../base/dates.ts";
 import { preferences } from "../data/preferences.ts";
 import { navigate, route } from "../data/route.ts";
 import { focusRow, rowList } from "../ui/row.ts";
 import { toast } from "../ui/toast.ts";
 import { type ScreenSpec, scroller } from "../ui/screen.ts";
-import { hasGaps, holdsValues, putEntry, storedEntries } from "../data/store.ts";
+import { hasGaps, holdsValues } from "../data/store.ts";
 import { getUpTo } from "../data/pages.ts";
+import { onRefresh } from "../data/refresh.ts";
+import { type SearchResult, debouncedSearch, followFilter } from "../data/searches.ts";
 import { filterOf } from "../data/filter_words.ts";
-import { problemText } from "../data/problems.ts";
 import { t } from "../base/messages.ts";
 import { matchOf, spaced, wordsOf } from "../base/words.ts";
 import { commentCount } from "../ui/row_texts.ts";
@@ -21,39 +21,6 @@ import { valuesButton, valuesQuery } from "../ui/values_button.ts";
 import type { Entry } from "../base/types.ts";
 
 const firstHits = 50; // of the loaded to-dos, and of the node
-
-interface SearchResult {
-  entries: Entry[];
-  near?: boolean;
-  next?: string;
-}
-
-/** debouncedSearch runs a query after a pause in typing, and aborts the previous one. */
-function debouncedSearch(delay: number, query: (text: string, stop: AbortSignal) => Promise<SearchResult>) {
-  const found = signal<SearchResult | undefined>(undefined);
-  const errorText = signal("");
-  let timer = 0;
-  let stop = new AbortController();
-  const search = (text: string, immediately = false) => {
-    clearTimeout(timer);
-    stop.abort();
-    if (!text.trim()) return void (found.set(undefined), errorText.set(""));
-    timer = window.setTimeout(async () => {
-      stop = new AbortController();
-      try {
-        const result = await query(text, stop.signal);
-        result.entries.forEach(putEntry);
-        found.set(result);
-        errorText.set("");
-      } catch (error) {
-        if (error instanceof DOMException) return;
-        errorText.set(problemText(error));
-      }
-    }, immediately ? 0 : delay);
-  };
-  onCleanup(() => (clearTimeout(timer), stop.abort()));
-  return { found, errorText, search };
-}
 
 const spacedTexts = new WeakMap<Entry, [title: string, all: string]>();
 
@@ -102,7 +69,7 @@ export function searchScreen(text: string): ScreenSpec {
   const excerpts = commentExcerpts();
   const withValues = signal(false);
   const maxHits = signal(firstHits);
-  const { found, search } = debouncedSearch(150, async (q, signal) => {
+  const { found, search } = debouncedSearch(async (q, signal) => {
     const result: SearchResult = await getUpTo<"entries", Entry>(maxHits(), "entries", "/v1/search", { q, ...valuesQuery(withValues()) }, { signal, timeout: 2000 }).catch((): SearchResult => ({ entries: [] }));
     signal.throwIfAborted();
     excerpts.read(result.entries, q, signal);
@@ -146,6 +113,7 @@ export function searchScreen(text: string): ScreenSpec {
     if (order()[0]) focusRow(order()[0]);
   });
   ask(true);
+  onRefresh(() => search(typed(), true));
   effect(() => withValues() && search(untrack(typed), true));
   // Only the node finds the to-dos in a gap. It is asked again after an outage, and after a reload has dropped its hits.
   effect(() => {
@@ -166,18 +134,14 @@ export function filterScreen(): ScreenSpec {
   const text = () => route().query.get("f") ?? "";
   const trimmed = () => filterOf(text().trim());
   const withValues = signal(false);
-  const { found, errorText, search } = debouncedSearch(150, (filter, signal) => getUpTo<"entries", Entry>(500, "entries", "/v1/entries", { filter, tz: zone, sort: "due,order", ...valuesQuery(withValues()) }, { signal, timeout: 3000 }));
+  const { found, errorText } = followFilter(trimmed, () => valuesQuery(withValues()));
+  const hint = (): string => (found()?.isOld ? t.lastAnswer : trimmed() === text().trim() ? t.filterHelp : t.readAs(trimmed()));
   const saveButton = h("button", { type: "button", class: "link", hidden: () => !trimmed() || errorText() !== "", onclick: () => import("./saved_filters.ts").then((m) => m.toggleSavedFilter(trimmed()), toast) }, () => (savedName(trimmed()) ? t.dropFilter : t.saveFilter));
   const [form, input] = searchField(t.filter, t.filterHint, text, "filter", [saveButton]);
-  form.append(h("div", { class: "preview", role: "status" }, h("span", { class: () => (errorText() ? "late" : "") }, () => errorText() || (trimmed() === text().trim() ? t.filterHelp : t.readAs(trimmed())))));
+  form.append(h("div", { class: "preview", role: "status" }, h("span", { class: () => (errorText() ? "late" : "") }, () => errorText() || hint())));
   const order = computed(() => (found()?.entries ?? []).map((e) => findEntry(e.list, e.id)).filter((e) => e !== undefined));
   rows.append(rowList(computed(() => order().map((e) => ({ e, withList: true }))), rows), h("p", { class: "empty", hidden: () => found() === undefined || order().length > 0 }, t.noFilterMatch), valuesButton(withValues, found));
   input.addEventListener("input", () => navigate("/filter?f=" + encodeURIComponent(input.value), { replace: true }));
-  effect(() => {
-    storedEntries(); // run the filter again after every change
-    withValues();
-    search(trimmed());
-  });
   if (!trimmed()) queueMicrotask(() => input.focus()); // a phone's keyboard would cover the results of a saved filter
   const count = (): string => order().length + (found()?.next ? "+" : "");
   return { title: () => savedName(trimmed()) ?? t.Filters, note: () => (found() ? count() : ""), tabs: searchTabs("filter"), tabsOnPhone: true, field: form, rows, order };

@@ -1,9 +1,11 @@
 // The trash screen: lists and to-dos that were deleted, newest first.
 
-import { each, effect, h, signal } from "../base/view.ts";
+import { computed, each, effect, h, signal } from "../base/view.ts";
 import { outage } from "../data/client.ts";
 import { getUpTo } from "../data/pages.ts";
-import { editEntries, pendingDeletions } from "../data/changes.ts";
+import { editEntries, entries, pendingDeletions } from "../data/changes.ts";
+import { onRefresh } from "../data/refresh.ts";
+import { withDescendants } from "../data/undone.ts";
 import { listDot, listTitle } from "../ui/row.ts";
 import { commentCount } from "../ui/row_texts.ts";
 import { type ScreenSpec, emptyState, scroller } from "../ui/screen.ts";
@@ -34,6 +36,7 @@ export function screen(): ScreenSpec {
   const days = signal(0); // until a node has answered
   const hasOlder = signal(false);
   const withValues = signal(false);
+  let subtasks: Trashed[] = []; // they have no rows
   let wantedRows = rowsAtOnce;
   let [loads, shownLoad] = [0, 0];
   let shownRowsLoad = 0;
@@ -47,6 +50,7 @@ export function screen(): ScreenSpec {
     if (!all || number < shownRowsLoad) return;
     shownRowsLoad = number;
     days.set((all as { keep_days?: number }).keep_days ?? days());
+    subtasks = all.trash.filter((e) => e.with);
     trash.set(all.trash.filter((e) => !e.with));
     hasOlder.set(Boolean(all.next));
   };
@@ -57,17 +61,26 @@ export function screen(): ScreenSpec {
   let timer = 0;
   effect(() => {
     storedEntries();
-    outage();
     lists();
     withValues();
     clearTimeout(timer);
     timer = window.setTimeout(load, 50);
   });
-  const shown = (): Trashed[] => [...pendingDeletions(), ...(trash() ?? []).filter((e) => !pendingDeletions().some((o) => o.list === e.list && o.id === e.id))];
+  onRefresh(load);
+  const shown = computed((): Trashed[] => {
+    const elsewhere = new Set([...pendingDeletions(), ...entries()].map((e) => keyOf(e.list, e.id)));
+    return [...pendingDeletions(), ...(trash() ?? []).filter((e) => !elsewhere.has(keyOf(e.list, e.id)))];
+  });
+  const putBack = (e: Trashed): void => {
+    const isWaiting = pendingDeletions().some((other) => other.list === e.list && other.id === e.id);
+    const before = isWaiting ? undefined : withDescendants([e], subtasks).map(({ deleted, with: _, ...todo }) => todo);
+    editEntries([[e, { op: "restore" }]], t.wasPutBack(e.title), undefined, { before });
+  };
   each(list, shown, (e) => keyOf(e.list, e.id), (e) => {
-    const restoreButton = h("button", { disabled: () => !mayWrite(e.list), onclick: () => editEntries([[e, { op: "restore" }]], t.wasPutBack(e.title)) }, t.putBack);
+    let latest = e;
+    const restoreButton = h("button", { disabled: () => !mayWrite(e.list), onclick: () => putBack(latest) }, t.putBack);
     const node = goneRow(e.title, e.deleted, restoreButton, h("span", {}, listDot(() => e.list), h("bdi", {}, listTitle(e.list))), commentCount(e) > 0 && h("span", {}, t.comments(commentCount(e))));
-    return { node, update() {} };
+    return { node, update: (now: Trashed) => void (latest = now) };
   });
   const empty = () => import("./empty_trash.ts").then((m) => m.emptyTrash(load, withValues())).catch((error) => toast(String(error)));
   rows.append(h("p", { class: "more trash-tools", hidden: () => deleted().length === 0 && !trash()?.length }, h("button", { class: "link", onclick: empty }, text.empty)));

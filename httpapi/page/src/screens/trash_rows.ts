@@ -44,8 +44,7 @@ function sizeOf(l: List): number {
 }
 
 function listRow(l: List, hasNewer: () => boolean): Row<List> {
-  const onclick = (event: MouseEvent): void => {
-    if (event.detail > 1) return; // a double click puts back one list
+  const onclick = (): void => {
     const restore = { list: l.name, title: l.title };
     if (lists().has(l.name)) askForName(restore);
     else putBack(restore);

@@ -1,13 +1,13 @@
 // The selection, and the actions on to-dos that shortcuts, menus and buttons share.
 
 import { computed, signal, untrack } from "../base/view.ts";
-import { type EntryEdit, editEntries, entries, findEntry, lastTick, positionOf, rowKey, undo, waitingEdit } from "../data/changes.ts";
+import { type EntryEdit, editEntries, entries, findEntry, isUnseen, lastTick, positionOf, rowKey, undo, waitingEdit } from "../data/changes.ts";
 import { type Shown, hold, holds, isTheirTick, withHold } from "../data/holds.ts";
 import { openIn, subtasksOf } from "../data/listed.ts";
 import { dayAt, dayText, due, today } from "../base/dates.ts";
 import { listTitle } from "./list_names.ts";
 import { isShared } from "./sharing.ts";
-import { toast } from "./toast.ts";
+import { toast, toastWaiting } from "./toast.ts";
 import { holdsValues, keyOf, storedEntry } from "../data/store.ts";
 import { isValue } from "../base/values.ts";
 import { displayName } from "../data/names.ts";
@@ -72,9 +72,9 @@ function withSubtasks(todos: Entry[]): Entry[] {
   return [...all.values()].filter((e) => !e.done);
 }
 
-/** complete ticks open to-dos. A skip or a taking back that still waits is undone, because its row shows the occurrence from before. */
+/** complete ticks open to-dos. A skip or a taking back that still waits is undone if its row shows the occurrence from before. */
 export function complete(open: Entry[]): void {
-  for (const e of open) for (const c of [waitingEdit(e, "skip"), waitingEdit(e, "reopen")]) if (c) undo(c.key);
+  for (const e of open) for (const c of [waitingEdit(e, "skip"), waitingEdit(e, "reopen")]) if (c && isUnseen(c)) undo(c.key);
   const all = withSubtasks(open.filter((e) => !e.reopened));
   hold(all, true);
   if (all.length) editEntries(all.map((e) => [e, { set: { done: true } }]), all.length === 1 ? t.completed(all[0].title) : t.completedMany(all.length));
@@ -88,8 +88,12 @@ export function takeBack(e: Entry): void {
   else editEntries([[e, { op: "reopen", occurrence: e.completed }]], t.reopened(e.title));
 }
 
-/** skip moves a repeating to-do to its next date. */
-export const skip = (e: Entry) => editEntries([[e, { op: "skip", old: { date: e.date }, etag: e.etag }]], texts.skipped(e.title));
+/** skip moves a repeating to-do to its next date. One occurrence is skipped only once. */
+export function skip(e: Entry): void {
+  const earlier = waitingEdit(e, "skip");
+  if (earlier && isUnseen(earlier)) toastWaiting(earlier);
+  else editEntries([[e, { op: "skip", old: { date: e.date }, etag: e.etag }]], texts.skipped(e.title));
+}
 
 /** isDoneForToday reports whether a repeating to-do was done today and is not due. Somebody else may have been faster. */
 function isDoneForToday(e: Entry): boolean {

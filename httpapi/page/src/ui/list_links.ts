@@ -1,6 +1,5 @@
 // The links to lists and saved filters, with their counts.
 
-import { zone } from "../base/dates.ts";
 import { t } from "../base/messages.ts";
 import { computed, each, effect, h, icon, onCleanup, signal, untrack } from "../base/view.ts";
 import { get } from "../data/client.ts";
@@ -9,7 +8,9 @@ import { countOpen, openIn } from "../data/listed.ts";
 import { namesText } from "../data/names.ts";
 import { peopleOf } from "../data/people.ts";
 import { hasValueLists, moveList, orderedLists, preferences, todoLists } from "../data/preferences.ts";
+import { onRefresh } from "../data/refresh.ts";
 import { route } from "../data/route.ts";
+import { type Answer, filterQuery, keepAnswer } from "../data/searches.ts";
 import { signedInAs } from "../data/session.ts";
 import { fullyLoaded, hasAllOf, hasGaps, holdsValues, lists, storedEntries } from "../data/store.ts";
 import { copiedLists } from "../data/sync.ts";
@@ -101,14 +102,17 @@ function countOf(filter: string): () => string {
   let timer = 0;
   const refresh = async (): Promise<void> => {
     timer = 0;
-    const query = { filter, tz: zone, limit: String(maxCount), fields: "id" };
-    const found = await get<{ entries: unknown[]; next?: string }>("/v1/entries", query).catch(() => undefined);
-    if (found) count.set(found.entries.length + (found.next ? "+" : ""));
+    const query = { ...filterQuery(filter), limit: String(maxCount), fields: "list,id" };
+    const found = await get<Answer>("/v1/entries", query).catch(() => undefined);
+    if (!found) return;
+    keepAnswer(filter, found);
+    count.set(found.entries.length + (found.next ? "+" : ""));
   };
   effect(() => {
     storedEntries();
     timer ||= window.setTimeout(refresh, fullyLoaded() && untrack(count) ? 3000 : 500);
   });
+  onRefresh(() => timer || refresh());
   onCleanup(() => clearTimeout(timer));
   return count;
 }

@@ -73,8 +73,7 @@ export function sheet(
     box.remove();
     syncHistory();
   });
-  // The second click of a double click belongs to the button that has opened the sheet.
-  box.addEventListener("click", (event) => event.target === box && event.detail < 2 && close());
+  box.addEventListener("click", (event) => event.target === box && close());
   pullToClose(box, close);
   document.body.append(box);
   box.showModal();
