@@ -13,10 +13,7 @@ import (
 	"todod/deploy/need"
 )
 
-var (
-	drasticStep = regexp.MustCompile(`'(sudo )?todod (reset|remove|recover|leave|token --replace)|\b(remove|recover|delete) (it|one|the|this)\b`)
-	namedCheck  = regexp.MustCompile(`'todod (status|members)[' ]|check the`)
-)
+var namedCheck = regexp.MustCompile(`'todod (status|members)[' ]|check the`)
 
 // wantSafeAdvice runs a command about healthy nodes. Its output must have a text, and name a check before any drastic step.
 func wantSafeAdvice(t *testing.T, code int, says string, args ...string) {
