@@ -95,3 +95,14 @@ for (const [name, now, current, want] of lines) {
     assert.deepEqual(withReadings(edit, was, { ...now, title: "Vet" }, current).set, { title: "Vet", tags: [], ...want });
   });
 }
+
+test("only the first of two shown skips builds on an earlier change of the date", () => {
+  const at = "2030-03-01T10:00:00.000Z";
+  const stored = { list: "home", id: 1, title: "Bins", done: false, rev: 9, date: "2030-03-01" };
+  const rebased = rebaser([{ stored, at, wrote: ["date"], toggled: true }]);
+  const skipped = (date: string, next: string) => {
+    const edit = { op: "skip" as const, list: "home", id: 1, etag: "7.3", old: { date }, next: { date: next } };
+    return rebased({ key: date, n: 1, at, says: "", edits: [edit] }).edits[0].old.date;
+  };
+  assert.deepEqual([skipped("2030-03-01", "2030-03-02"), skipped("2030-03-02", "2030-03-03")], ["2030-03-01", "2030-03-02"]);
+});

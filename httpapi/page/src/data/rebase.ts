@@ -80,6 +80,7 @@ function rebasedEdit(edit: Edit, outcome: Outcome, edited: Set<string>): Edit {
     if (!edited.has(name) && (wasAdded || wrote.includes(name))) now.old = { ...now.old, [name]: stored[name] };
   }
   for (const name in set) if (name !== "date" || !edit.keepsDay) edited.add(name);
+  if (edit.op === "skip" && edit.next) edited.add("date");
   return now;
 }
 
