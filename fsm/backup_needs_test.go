@@ -23,7 +23,7 @@ func TestBackupNeedsCoversItsContent(t *testing.T) {
 }
 
 func TestBackupNeedsVersion10OnlyForAListOfValues(t *testing.T) {
-	n := newCurrentNode(t)
+	n := nodeAt(t, 10)
 	wantNeeds := func(when string, want uint64) {
 		t.Helper()
 		about, err := n.r.Backup(io.Discard, BackupInfo{})

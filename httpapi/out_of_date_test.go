@@ -229,7 +229,11 @@ func (c *outdatedCluster) judge(r *web.Route, excused bool) {
 	}
 
 	if slices.Contains(r.Params, "consistency") {
-		w := c.ask(s, outdatedRequest{route: r, list: "bob", secret: c.session, query: "&consistency=stale"})
+		query := "&consistency=stale"
+		if slices.Contains(r.Params, "follow") { // n1 can load its own data, but no change would follow
+			query += "&follow=false"
+		}
+		w := c.ask(s, outdatedRequest{route: r, list: "bob", secret: c.session, query: query})
 		if w.Code >= http.StatusInternalServerError {
 			c.T.Errorf("a stale %s gave %d, want the node's own data: %.200q", r.ID, w.Code, w.Body)
 		}

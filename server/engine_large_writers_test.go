@@ -52,6 +52,10 @@ func TestSmallWritesPassLargeOnes_Slow(t *testing.T) {
 				crowd.Go(func() { s.putLargeValues(ctx, at, fmt.Sprint(writer), valueBytes, &largePuts) })
 			}
 
+			// While the leader learns the speed of its links, it may send a small entry together with the next large one.
+			s.await("the first large puts", func() bool { return largePuts.Load() >= 2 })
+			largePuts.Store(0)
+
 			for end := time.Now().Add(15 * time.Second); time.Now().Before(end); {
 				for _, id := range s.ids {
 					began := time.Now()
