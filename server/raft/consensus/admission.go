@@ -20,10 +20,8 @@ func (l *Leadership) admit(cmd *machine.Command) error {
 			return err
 		}
 	}
-	if isUpload(cmd) {
-		if err := g.cfg.RefuseUpload(); err != nil {
-			return err
-		}
+	if err := g.cfg.RefuseUpload(); err != nil && isUpload(cmd) { // in this order, because isUpload decodes the command
+		return err
 	}
 	if l.proposer.Full() {
 		return nodeerr.Refuse(nodeerr.Overloaded, "the leader is overloaded: try again")
