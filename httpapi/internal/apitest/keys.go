@@ -6,6 +6,16 @@ const WorkKeys = "/v1/lists/work/keys/"
 
 const AppValues = "/v1/lists/app/values"
 
+const (
+	// CurlType is the header with which curl -d sends a body.
+	CurlType = "Content-Type: application/x-www-form-urlencoded"
+	// PlainText is the type of an answer in text.
+	PlainText = "text/plain; charset=utf-8"
+)
+
+// TextTypes are the types with which a key takes text without ?raw.
+var TextTypes = []string{CurlType, "Content-Type: ", "Content-Type: text/plain", "Content-Type: Text/Plain;charset=UTF-8"}
+
 // ValueAt returns the path of a key of the list app.
 func ValueAt(key string) string { return AppValues + "/" + url.PathEscape(key) }
 

@@ -1,4 +1,4 @@
-package todos
+package values
 
 import (
 	"errors"
@@ -14,6 +14,7 @@ import (
 	"todod/httpapi/api"
 	"todod/httpapi/internal/apitest"
 	"todod/httpapi/internal/web"
+	"todod/httpapi/internal/write"
 )
 
 // wantValue checks the value of a key of the list app, byte for byte.
@@ -78,7 +79,7 @@ func TestValuesComeBackByteForByte(t *testing.T) {
 	t.Parallel()
 	w, values := apitest.NewWorld(t), drawValues(t, 150)
 	keys := slices.Sorted(maps.Keys(values))
-	kinds := append([]string{"Content-Type: application/json", "Content-Type: text/plain; charset=latin1"}, textTypes...)
+	kinds := append([]string{"Content-Type: application/json", "Content-Type: text/plain; charset=latin1"}, apitest.TextTypes...)
 	for i, key := range keys {
 		w.Do("PUT", apitest.ValueAt(key), values[key], kinds[i%len(kinds)]).Want(201, "")
 	}
@@ -216,7 +217,7 @@ func TestValueOfAToDo(t *testing.T) {
 	tag := put.Header.Get("Etag")
 	w.Do("GET", key, "").Has("Etag", tag).Contains(`"title":"a","date":"2018-12-19"`).Contains(`"tags":["shop"]`)
 	got := w.Do("GET", apitest.ValueAt("a"), "", apitest.AsBrowser).Want(200, page).Lacks("Todod-Note")
-	got.Has("Content-Type", plainTextType).Has("X-Content-Type-Options", "nosniff")
+	got.Has("Content-Type", apitest.PlainText).Has("X-Content-Type-Options", "nosniff")
 	w.Do("GET", apitest.ValueAt("a"), "", "If-None-Match: "+tag).Want(304, "")
 
 	w.Do("POST", "/v1/undo", `{"rev":`+put.Header.Get("Todod-Rev")+`}`).Want(200, "")
@@ -293,7 +294,7 @@ func TestDeleteValuesBeyondTheLimitsDeletesNothing(t *testing.T) {
 	for _, c := range []struct{ count, size int }{{todo.MaxBatch + 1, 1}, {140, todo.MaxNotes}} {
 		w := apitest.NewWorld(t)
 		for i := range c.count {
-			op := textPatch("a", strings.Repeat("v", c.size))
+			op := write.TextPatch("a", strings.Repeat("v", c.size))
 			op.List, op.Key = "app", fmt.Sprint("k", i)
 			w.Batch(op)
 		}
@@ -318,9 +319,9 @@ func TestRefusalsNameTheRouteOfValues(t *testing.T) {
 	}
 
 	for _, c := range []struct{ query, body, header string }{
-		{"", `{"port":5432}`, curlType}, {"", `{"book":{"title":"Dune"}}`, asJSON}, {"", "{}", asJSON}, {"", "[1,2]", asJSON},
-		{"", "tz=UTC", curlType}, {"", "fast", asBytes}, {"", "", curlType}, {"?raw", "\nHost *", curlType},
-		{"?raw", strings.Repeat("a", 1001), curlType},
+		{"", `{"port":5432}`, apitest.CurlType}, {"", `{"book":{"title":"Dune"}}`, asJSON}, {"", "{}", asJSON}, {"", "[1,2]", asJSON},
+		{"", "tz=UTC", apitest.CurlType}, {"", "fast", asBytes}, {"", "", apitest.CurlType}, {"?raw", "\nHost *", apitest.CurlType},
+		{"?raw", strings.Repeat("a", 1001), apitest.CurlType},
 	} {
 		refuse(c.query, c.body, c.header).Contains(web.ValuePath)
 		w.Do("PUT", apitest.ValueAt("b"), c.body, c.header)
@@ -328,8 +329,8 @@ func TestRefusalsNameTheRouteOfValues(t *testing.T) {
 	}
 	for _, c := range []struct{ query, body, header string }{
 		{"", `{"title":"Milk","port":1}`, asJSON}, {"", `{"title":""}`, asJSON}, {"", `{"title":"Milk"`, asJSON},
-		{"", "title=Milk", curlType}, {"", `{"title":"Milk"}`, asBytes}, {"", "\x89PNG", asBytes}, {"?raw", "a\x00", curlType},
-		{"?raw", strings.Repeat("a", 16385), curlType}, {"?raw=yes", "a", curlType}, {"", "a", "If-Match: a b"},
+		{"", "title=Milk", apitest.CurlType}, {"", `{"title":"Milk"}`, asBytes}, {"", "\x89PNG", asBytes}, {"?raw", "a\x00", apitest.CurlType},
+		{"?raw", strings.Repeat("a", 16385), apitest.CurlType}, {"?raw=yes", "a", apitest.CurlType}, {"", "a", "If-Match: a b"},
 		{"", "a", "Content-Encoding: gzip"},
 	} {
 		refuse(c.query, c.body, c.header).Omits("/values")
@@ -344,8 +345,8 @@ func TestOversizedFormIsNotSearched(t *testing.T) {
 	t.Parallel()
 	w := apitest.NewWorld(t)
 	const key = "/v1/lists/app/keys/a"
-	w.Do("PUT", key, strings.Repeat("a=1&", 1000)+"done=true", curlType).Want(415, "")
-	w.Do("PUT", key, strings.Repeat("a=1&", 6000)+"done=true", curlType).Want(400, "")
+	w.Do("PUT", key, strings.Repeat("a=1&", 1000)+"done=true", apitest.CurlType).Want(415, "")
+	w.Do("PUT", key, strings.Repeat("a=1&", 6000)+"done=true", apitest.CurlType).Want(400, "")
 }
 
 // A put of a value has the result of a planned patch, also for a series whose occurrences have texts of their own.
@@ -363,12 +364,12 @@ func TestValuePutIsPlannedOnlyIfApplyAsks(t *testing.T) {
 	}
 
 	for _, key := range append(keys, "moved") {
-		n := &countingNode{Node: byValue.Node}
+		n := &apitest.CountingNode{Node: byValue.Node}
 		put := j.Send(n, &apitest.Scene{}, apitest.Ask("PUT", "/v1/lists/bob/values/"+key, "v"))
 		asksLeader := key == "moved" || key == "postponed"
-		if put.Code >= 300 || !asksLeader && (n.confirmed != 0 || n.proposed != 1) {
+		if put.Code >= 300 || !asksLeader && (n.Confirmed != 0 || n.Writes != 1) {
 			t.Errorf("%s: status %d after %d linearizable reads and %d writes, want success after 0 and 1",
-				key, put.Code, n.confirmed, n.proposed)
+				key, put.Code, n.Confirmed, n.Writes)
 		}
 
 		patch := fmt.Sprintf(`{"op":"patch","list":"bob","key":%q,"create":true,"title":%[1]q,"notes":"v"}`, key)

@@ -1,4 +1,4 @@
-package todos
+package values
 
 import (
 	"crypto/sha256"
@@ -68,7 +68,7 @@ func TestAnyBytesComeBack(t *testing.T) {
 	} {
 		wantType, wantNotes := "application/octet-stream", lineOf(value)
 		if isText {
-			wantType, wantNotes = plainTextType, value
+			wantType, wantNotes = apitest.PlainText, value
 		}
 		for _, put := range puts {
 			put(value)
