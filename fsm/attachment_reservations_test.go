@@ -26,7 +26,7 @@ func (n *node) sendChunks(file string, data []byte) {
 // goldenReservations adds upload reservations to the golden log, a recorded log that later releases must replay to the
 // same state. A reservation holds room for a file until a comment attaches it. The people nan and ned exist already.
 func goldenReservations(n *node) {
-	if n.r.GroupVersion() < reservationsVersion {
+	if n.r.ClusterVersion() < reservationsVersion {
 		return
 	}
 	const list, todoID = "reserved", 1

@@ -17,7 +17,7 @@ import (
 func (n *node) backup() []byte {
 	n.tb.Helper()
 	var b bytes.Buffer
-	about, err := n.r.Backup(&b, BackupInfo{Group: "g1", Node: "n1", Program: "test", Made: testTime})
+	about, err := n.r.Backup(&b, BackupInfo{ClusterID: "g1", Node: "n1", Program: "test", Made: testTime})
 	if err != nil {
 		n.tb.Fatal(err)
 	}

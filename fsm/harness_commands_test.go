@@ -33,8 +33,8 @@ func joinTokenCommand(id string, lasts time.Duration, nodes uint64, replace stri
 }
 
 // versionCommand returns the command that raises the cluster version.
-func versionCommand(group uint64) *machine.Command {
-	return &machine.Command{Type: TypeVersion, Version: 1, Payload: Version{group}.Encode()}
+func versionCommand(clusterVersion uint64) *machine.Command {
+	return &machine.Command{Type: TypeVersion, Version: 1, Payload: Version{clusterVersion}.Encode()}
 }
 
 // markCommand returns the command at which nodes compare their hashes. It changes no list.

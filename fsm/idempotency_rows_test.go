@@ -27,7 +27,7 @@ func anyValueOp(key, value string) todo.Op {
 // putCommand returns the command that a node makes of the PUT of a value.
 func (n *node) putCommand(key, value string) *machine.Command {
 	cmd := todo.Command{Ops: []todo.Op{anyValueOp(key, value)}, Unplanned: true, Minimal: true}
-	cmd.ForVersion(n.r.GroupVersion())
+	cmd.ForVersion(n.r.ClusterVersion())
 	return new(TodoCommand(&cmd))
 }
 

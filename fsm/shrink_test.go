@@ -37,7 +37,7 @@ func TestShrink(t *testing.T) {
 	// Shrink it, and copy the folder at each step as a crash would leave it.
 	crashes := map[string]string{}
 	saveCrash := func(step string) { crashes[step] = copyDir(t, n.dir) }
-	r, err := Open(Config{Dir: n.dir, Group: "g1", NoSync: true, Step: saveCrash})
+	r, err := Open(Config{Dir: n.dir, ClusterID: "g1", NoSync: true, Step: saveCrash})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -48,7 +48,7 @@ func TestShrink(t *testing.T) {
 
 	// Each copy still belongs to the cluster g1, shrinks to one small file with the same state, and takes writes.
 	for step, dir := range crashes {
-		if _, err := Open(Config{Dir: dir, Group: "g2", NoSync: true}); !errors.Is(err, ErrForeign) {
+		if _, err := Open(Config{Dir: dir, ClusterID: "g2", NoSync: true}); !errors.Is(err, ErrForeign) {
 			t.Fatalf("%s: another cluster opens the file: %v", step, err)
 		}
 		again := openNode(t, dir, n.log)

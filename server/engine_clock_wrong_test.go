@@ -325,21 +325,21 @@ func TestTimeFollowsTheEarliestClockAndPurgesOnlyWhenConfirmed(t *testing.T) {
 // An older release has logged a time 20 days ahead, which silences reminders. After the upgrade the cluster reports
 // that, and an admin can set its time back.
 func TestAdminSetsBackAClusterThatWasAheadBeforeItsUpgrade(t *testing.T) {
-	reads := uint64(2) // the highest cluster version that the program supports
-	withHome(t, 1, func(c *Config) { c.reads = reads }, func(h *home) {
+	maxVersion := uint64(2) // the highest cluster version that the program supports
+	withHome(t, 1, func(c *Config) { c.otherMaxVersion = maxVersion }, func(h *home) {
 		// That release stamped an entry with its wrong clock, and logged no jump.
 		more := &todo.More{Remind: []string{time.Now().Add(30 * time.Second).UTC().Format(time.RFC3339)}}
 		op := todo.Op{Kind: todo.Add, List: "bob", Fields: todo.Fields{Title: "silenced", More: more}}
 		add := fsm.TodoCommand(&todo.Command{Ops: []todo.Op{op}})
 		add.Principal = fsm.HashSecret("phone")
-		add.Version = uint8(reads)
+		add.Version = uint8(maxVersion)
 		header := machine.EntryHeader{Time: time.Now().Add(20 * 24 * time.Hour).UnixMilli()}
 		if err := h.groupOf("n1").raft().Apply(machine.EncodeLogEntry(header, []*machine.Command{&add}), time.Second).Error(); err != nil {
 			t.Fatal(err)
 		}
 
 		h.cutPower()
-		reads = 0 // the current program
+		maxVersion = 0 // the current program
 		h.boot("n1", 0)
 		h.wantSent(15*time.Second, "time of the cluster differs")
 		h.wantProblems("the cluster's time is 20 days ahead of the clocks")

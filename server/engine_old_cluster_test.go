@@ -68,7 +68,7 @@ func TestUpgradeFromBelowMinVersion(t *testing.T) {
 func TestSoleVoterRaisesToMinVersion(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		v := newVersionSim(t)
-		v.mustStart("n1", func(c *Config) { c.reads = 1 })
+		v.mustStart("n1", func(c *Config) { c.otherMaxVersion = 1 })
 		v.awaitWrite("n1")
 		v.crash("n1")
 
@@ -121,7 +121,7 @@ func TestWaitingNodeNamesHolders(t *testing.T) {
 }
 
 // holdNext makes a node run the next release with --hold-version.
-func holdNext(c *Config) { c.reads, c.HoldVersion = nextVersion, true }
+func holdNext(c *Config) { c.otherMaxVersion, c.HoldVersion = nextVersion, true }
 
 // A replica that is rebuilt from the log begins at version 1. That is no reason to refuse the hold, or to end it.
 func TestHoldWhileReplicaIsRebuilt(t *testing.T) {
@@ -214,7 +214,7 @@ func TestNoClusterWithOlderPrograms(t *testing.T) {
 			for _, id := range []string{"n1", "n2", "n3"} {
 				s.mustStart(id, func(c *Config) {
 					if id == old {
-						c.reads = tooOld
+						c.otherMaxVersion = tooOld
 					}
 				})
 			}

@@ -28,11 +28,11 @@ const (
 func withVersions(t *testing.T, test func(v *versionSim)) { withProgramsOf(t, oldVersion, test) }
 
 // withProgramsOf runs a test with a cluster of three programs that support the cluster versions up to reads.
-func withProgramsOf(t *testing.T, reads uint64, test func(v *versionSim)) {
+func withProgramsOf(t *testing.T, maxVersion uint64, test func(v *versionSim)) {
 	synctest.Test(t, func(t *testing.T) {
 		v := newVersionSim(t)
 		for i := 1; i <= 3; i++ {
-			if err := v.startWithVersion(fmt.Sprintf("n%d", i), reads); err != nil {
+			if err := v.startWithVersion(fmt.Sprintf("n%d", i), maxVersion); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -42,10 +42,10 @@ func withProgramsOf(t *testing.T, reads uint64, test func(v *versionSim)) {
 }
 
 // startWithVersion starts a node with a program that supports the cluster versions up to reads.
-func (v *versionSim) startWithVersion(id string, reads uint64) error {
-	v.program[id] = reads
+func (v *versionSim) startWithVersion(id string, maxVersion uint64) error {
+	v.program[id] = maxVersion
 	_, err := v.start(id, func(c *Config) {
-		c.reads = reads
+		c.otherMaxVersion = maxVersion
 		if id != "n1" {
 			c.Join = []string{"n1:80", "n2:80"}
 		}
@@ -54,10 +54,10 @@ func (v *versionSim) startWithVersion(id string, reads uint64) error {
 }
 
 // restartWithVersion crashes a node, and starts it with a program that supports the cluster versions up to reads.
-func (v *versionSim) restartWithVersion(id string, reads uint64) {
+func (v *versionSim) restartWithVersion(id string, maxVersion uint64) {
 	v.t.Helper()
 	v.crash(id)
-	if err := v.startWithVersion(id, reads); err != nil {
+	if err := v.startWithVersion(id, maxVersion); err != nil {
 		v.t.Fatal(err)
 	}
 }
@@ -66,7 +66,7 @@ func (v *versionSim) restartWithVersion(id string, reads uint64) {
 func (v *versionSim) clusterVersion() uint64 {
 	v.t.Helper()
 	v.awaitEqualReplicas()
-	return v.leader().Cluster().GroupVersion
+	return v.leader().Cluster().ClusterVersion
 }
 
 // wantVersionStays checks that the cluster version stays the same for a while.
@@ -83,7 +83,7 @@ func (v *versionSim) awaitVersion(version uint64) {
 	v.t.Helper()
 	v.await(fmt.Sprint("version ", version), func() bool {
 		l := v.leader()
-		return l != nil && l.Cluster().GroupVersion == version
+		return l != nil && l.Cluster().ClusterVersion == version
 	})
 	if got := v.clusterVersion(); got != version {
 		v.t.Errorf("the others are at version %d, want %d", got, version)

@@ -34,7 +34,7 @@ func logFolder(t *testing.T, first, last uint64) (data, dir string) {
 		t.Fatal(err)
 	}
 	dir = f.Dir
-	err = f.Change(func(s *datadir.State) { s.Group, s.Phase = "G", datadir.Member })
+	err = f.Change(func(s *datadir.State) { s.ClusterID, s.Phase = "G", datadir.Member })
 	if err := errors.Join(err, f.Close()); err != nil {
 		t.Fatal(err)
 	}
@@ -100,7 +100,7 @@ func TestReplicaBehindTheLog(t *testing.T) {
 // another node needs it.
 func TestDamagedAppliedEntryIsDetected(t *testing.T) {
 	data, dir := logFolder(t, 1, 8)
-	replica, err := fsm.Open(fsm.Config{Dir: filepath.Join(data, "n1"), NoSync: true, Group: "G"})
+	replica, err := fsm.Open(fsm.Config{Dir: filepath.Join(data, "n1"), NoSync: true, ClusterID: "G"})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -68,7 +68,7 @@ func TestResetNodeIgnoresJoinAddresses(t *testing.T) {
 		s.resetToJoin("n3", s.replacementToken("n1", "n3"))
 		restart()
 		s.awaitReady("n3")
-		if s.node("n3").clusterName() != s.node("n1").clusterName() {
+		if s.node("n3").ClusterID() != s.node("n1").ClusterID() {
 			t.Error("n3 has joined the cluster of --join, want that of its token")
 		}
 	})

@@ -27,7 +27,7 @@ func TestInterruptedBootstrapResumes(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := f.Change(func(st *datadir.State) { st.Phase, st.Group = datadir.Founding, "G" }); err != nil {
+		if err := f.Change(func(st *datadir.State) { st.Phase, st.ClusterID = datadir.Founding, "G" }); err != nil {
 			t.Fatal(err)
 		}
 		logs, err := raftlog.Open(f.Dir, raftlog.Options{NoSync: true})
@@ -52,7 +52,7 @@ func TestInterruptedBootstrapResumes(t *testing.T) {
 		if took := s.awaitWrite("n1"); took > time.Second {
 			t.Errorf("a write took %s, want at most 1 s", took)
 		}
-		if got := s.node("n1").clusterName(); got != "G" {
+		if got := s.node("n1").ClusterID(); got != "G" {
 			t.Errorf("got cluster %s, want G", got)
 		}
 		s.checkAckedWrites()
@@ -88,7 +88,7 @@ func TestJoinIsRefusedAfterGainingMember(t *testing.T) {
 
 		// Meanwhile n3 joins n2.
 		s.mustStart("n3", func(c *Config) { c.Join = []string{"n2:80"} })
-		s.await("n3 is in", func() bool { return s.node("n3").clusterName() != "" })
+		s.await("n3 is in", func() bool { return s.node("n3").ClusterID() != "" })
 		close(resume)
 		if err := <-joined; kindOf(err) != nodeerr.Conflict {
 			t.Errorf("JoinGroup after gaining a member: got %v, want Conflict", err)
@@ -96,7 +96,7 @@ func TestJoinIsRefusedAfterGainingMember(t *testing.T) {
 		if took := s.awaitWrite("n3"); took > 5*time.Second {
 			t.Errorf("a write at n3 took %s, want at most 5 s", took)
 		}
-		if a, b := s.node("n2").clusterName(), s.node("n3").clusterName(); a != b {
+		if a, b := s.node("n2").ClusterID(), s.node("n3").ClusterID(); a != b {
 			t.Errorf("n2 is in cluster %s, n3 in %s, want the same", a, b)
 		}
 	})

@@ -54,7 +54,7 @@ func (n *Node) confirmReplacement(ctx context.Context, remote peer.Identity) boo
 	defer cancel()
 	members := n.otherMembers()
 	members[remote.Node] = datadir.Peer{Folder: remote.Folder} // so that the question covers the new key
-	n.removals.Ask(ctx, n.port.Ask, n.clusterName(), members, nil)
+	n.removals.Ask(ctx, n.port.Ask, n.ClusterID(), members, nil)
 	if ctx.Err() != nil { // not all have answered, so ask on in the background; a late report disconnects the peer
 		n.tasks.Go(func() { n.askRemovalsAmong(members, nil) })
 	}

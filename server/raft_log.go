@@ -8,7 +8,7 @@ import (
 	"todod/server/raft/consensus"
 )
 
-// These types are defined below internal/. Programs rely on their fields all the same.
+// These types are defined in the packages below this one.
 type (
 	// LogDescription is a node's Raft state with a part of its log.
 	LogDescription = consensus.LogDescription

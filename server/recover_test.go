@@ -53,7 +53,7 @@ func TestRecover(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if done.Group == inspected.Group || done.Group == "" || done.Aside != "before-recover-1" {
+		if done.ClusterID == inspected.ClusterID || done.ClusterID == "" || done.Aside != "before-recover-1" {
 			t.Errorf("the recovery gave %+v, want a new cluster and the old files in before-recover-1", done)
 		}
 		for _, name := range []string{datadir.HardStateFile, datadir.LogFolder, datadir.ReplicaFile, datadir.StateFile} {
@@ -83,7 +83,7 @@ func TestRecover(t *testing.T) {
 			t.Errorf("%d entries, %v: the uncommitted ones are gone", len(titles), err)
 		}
 		s.checkAckedWrites()
-		restartOldCluster(t, s, best, inspected.Group)
+		restartOldCluster(t, s, best, inspected.ClusterID)
 
 		// The other nodes set their files aside, and join the new cluster.
 		for _, id := range rest {
@@ -120,7 +120,7 @@ func restartOldCluster(t *testing.T, s *sim, recovered, oldCluster string) {
 		time.Sleep(500 * time.Millisecond)
 	}
 	for _, id := range lost {
-		if got := s.node(id).clusterName(); got != oldCluster {
+		if got := s.node(id).ClusterID(); got != oldCluster {
 			t.Errorf("%s is in cluster %s, want %s", id, got, oldCluster)
 		}
 		s.crash(id)

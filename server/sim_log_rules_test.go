@@ -173,7 +173,7 @@ func (w *world) checkKeptEntries(id string) {
 	}
 
 	identity := p.node.identity()
-	w.rulesOf(p.node.clusterName()).checkKept(id, identity.Folder, func(entry position) bool {
+	w.rulesOf(p.node.ClusterID()).checkKept(id, identity.Folder, func(entry position) bool {
 		term, err := g.termOf(entry.Index) // the log comes first, because entries move from it to the replica
 		if err == nil && term == entry.Term {
 			return true

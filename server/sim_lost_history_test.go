@@ -43,7 +43,7 @@ func (w *world) checkLostHistory(way string) (played bool) {
 	}
 	w.await("all nodes to have applied the current addresses", w.addressesAreApplied)
 	intact := w.resolve("leader")
-	w.rulesOf(w.node(intact).clusterName()).end() // they hold only while no disk forgets
+	w.rulesOf(w.node(intact).ClusterID()).end() // they hold only while no disk forgets
 	others := slices.DeleteFunc(w.members(), func(id string) bool { return id == intact })
 	forgets, neverHad := others[0], others[1]
 	w.loseWrites(intact, forgets, neverHad) // all three are down afterwards

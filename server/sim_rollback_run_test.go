@@ -265,7 +265,7 @@ func (r *rollbackRun) checkNotJoinedWithOldKey() {
 		return
 	}
 	copied := r.node(r.copyMachine)
-	if copied.clusterName() == r.node("n1").clusterName() && copied.identity().Folder == r.memberKey {
+	if copied.ClusterID() == r.node("n1").ClusterID() && copied.identity().Folder == r.memberKey {
 		r.t.Errorf("the copy has joined as the member that %s was", r.memberID)
 	}
 }
@@ -364,5 +364,5 @@ func (r *rollbackRun) mayExit(machine string, why *nodeerr.Exit) bool {
 // isMember reports whether the node on a machine runs as a member of the story's cluster.
 func (r *rollbackRun) isMember(machine string) bool {
 	n := r.node(machine)
-	return n.Err() == nil && n.folder.CurrentPhase() == datadir.Member && n.clusterName() == r.node("n1").clusterName()
+	return n.Err() == nil && n.folder.CurrentPhase() == datadir.Member && n.ClusterID() == r.node("n1").ClusterID()
 }

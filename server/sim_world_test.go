@@ -107,7 +107,7 @@ func newWorld(t *testing.T, s *scenario) *world {
 
 // watchEngine lets the story see and delay all that a node's Raft receives, stores and reads.
 func (w *world) watchEngine(engine *consensus.Config) {
-	rules := w.rulesOf(engine.Cluster)
+	rules := w.rulesOf(engine.ClusterID)
 	in := &inbox{w: w, id: engine.ID, folder: engine.Folder.Current().Folder, rules: rules}
 	engine.Simulation.Inbox = in.open
 	engine.Simulation.Logs = func(log raft.LogStore) raft.LogStore { return storyLog{log, w, engine.ID, rules} }

@@ -136,7 +136,7 @@ func claim(db *bolt.DB, cluster string) (err error) {
 }
 
 // Cluster returns the cluster that a checked file belongs to, or "" if it names none. The file must not be in use.
-func Cluster(path string) (cluster string, err error) {
+func ClusterID(path string) (cluster string, err error) {
 	defer Guard(&err, debug.SetPanicOnFault(true))
 	db, err := openFile(path, &bolt.Options{ReadOnly: true})
 	if err != nil {

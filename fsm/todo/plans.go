@@ -8,7 +8,7 @@ import (
 )
 
 // A plan is what the receiving node computes for an edit from the stored to-do: the next date of a repeat, and the
-// changes to its calendar data. See package propose.
+// changes to its calendar data. See package plan.
 
 // MayNeedPlan reports whether anything can follow from the stored to-do for this operation. A put without a repeat and without x
 // does not count: see ReplacesCalendarData.

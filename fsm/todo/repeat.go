@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Next is the next occurrence of a repeating to-do. Package propose computes it from the to-do at the rev in Op.At.
+// Next is the next occurrence of a repeating to-do. Package plan computes it from the to-do at the rev in Op.At.
 type Next struct {
 	Date   string // "": there is none, and the to-do stays done
 	Repeat string // the rule from then on, with COUNT reduced

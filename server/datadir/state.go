@@ -28,16 +28,16 @@ const (
 
 // State is the content of node.json.
 type State struct {
-	Format  int      `json:"format"`            // folders written before there was a format have 0
-	Version int      `json:"version,omitempty"` // programs of format 0 write 1, and refuse a higher one
-	ID      string   `json:"id"`
-	Folder  string   `json:"folder"` // the hash of the public key in KeyFile
-	Group   string   `json:"group"`  // cluster ID, "" before the node belongs to one
-	Phase   string   `json:"phase"`
-	Targets []string `json:"targets,omitempty"` // HTTP addresses or tokens to join with; cleared once the members are known
-	Former  string   `json:"former,omitempty"`  // while joining: the cluster of one that the node leaves
-	Next    string   `json:"next,omitempty"`    // while recovering: the new cluster, "" to join an existing one
-	Aside   string   `json:"aside,omitempty"`   // while recovering: the folder for the old files
+	Format    int      `json:"format"`            // folders written before there was a format have 0
+	Version   int      `json:"version,omitempty"` // programs of format 0 write 1, and refuse a higher one
+	ID        string   `json:"id"`
+	Folder    string   `json:"folder"` // the hash of the public key in KeyFile
+	ClusterID string   `json:"group"`  // "" before the node belongs to one
+	Phase     string   `json:"phase"`
+	Targets   []string `json:"targets,omitempty"` // HTTP addresses or tokens to join with; cleared once the members are known
+	Former    string   `json:"former,omitempty"`  // while joining: the cluster of one that the node leaves
+	Next      string   `json:"next,omitempty"`    // while recovering: the new cluster, "" to join an existing one
+	Aside     string   `json:"aside,omitempty"`   // while recovering: the folder for the old files
 	// NonVoter is set while the node joins without a vote. Afterwards its row has the role.
 	NonVoter bool `json:"non_voter,omitempty"`
 	// NeedsKey is set from when a cluster of one begins to join until it has a new key. See Folder.RenewKey.
@@ -65,15 +65,15 @@ type State struct {
 
 // Predecessor is a cluster that this node left by a recovery.
 type Predecessor struct {
-	Group   string          `json:"group"`
-	Members map[string]Peer `json:"members,omitempty"` // the other ones, by node ID
+	ClusterID string          `json:"group"`
+	Members   map[string]Peer `json:"members,omitempty"` // the other ones, by node ID
 }
 
 // Successor is a member that was recovered as a new cluster.
 type Successor struct {
-	Node   string `json:"node"`
-	Folder string `json:"folder"` // the hash of its key, which a recovery keeps
-	Group  string `json:"group"`  // the new cluster
+	Node      string `json:"node"`
+	Folder    string `json:"folder"` // the hash of its key, which a recovery keeps
+	ClusterID string `json:"group"`  // the new cluster
 }
 
 // maxPredecessors is how many recoveries in a row a node remembers.
@@ -87,8 +87,8 @@ func (s *State) LeaveCluster() {
 	s.WasNonVoter = false
 	if s.Next == "" {
 		s.Predecessors = nil
-	} else if s.Next != s.Group && s.Group != "" {
-		s.Predecessors = append([]Predecessor{{s.Group, s.Peers}}, s.Predecessors[:min(len(s.Predecessors), maxPredecessors-1)]...)
+	} else if s.Next != s.ClusterID && s.ClusterID != "" {
+		s.Predecessors = append([]Predecessor{{s.ClusterID, s.Peers}}, s.Predecessors[:min(len(s.Predecessors), maxPredecessors-1)]...)
 	}
 }
 
@@ -110,7 +110,7 @@ type Peer struct {
 func (s *State) valid() bool {
 	switch s.Phase {
 	case Founding, Member, Recovering:
-		return s.Group != "" || s.Phase == Recovering && s.Format == 0
+		return s.ClusterID != "" || s.Phase == Recovering && s.Format == 0
 	case Empty, Joining, Removed:
 		return true
 	}

@@ -44,9 +44,9 @@ type Backup struct {
 
 	in    *bufio.Reader
 	about struct {
-		Group string
-		Rev   uint64
-		Time  int64
+		ClusterID string `json:"group"`
+		Rev       uint64
+		Time      int64
 	}
 	inSum, outSum hash.Hash
 	out           bytes.Buffer
@@ -147,7 +147,7 @@ func (b *Backup) Read(p []byte) (int, error) {
 	for b.out.Len() < len(p) && b.err == nil && b.Hash == "" {
 		r := b.next()
 		if r.kind == tabList && !r.deleted {
-			r.list.Identity = identity(b.about.Group, r.list.Name)
+			r.list.Identity = identity(b.about.ClusterID, r.list.Name)
 		}
 		b.require(r.kind != tabKey || r.keyed.convert())
 		c := codec{writing: true, v1: true}

@@ -21,7 +21,7 @@ func deleteDAV(d *dav) (err error) {
 	case d.address == "":
 		return problem.New(api.CodeForbidden, "only lists and to-dos can be deleted")
 	case d.file == "":
-		_, err = d.proposeDAV(d.deleteList)
+		_, err = d.writePlanned(d.deleteList)
 	default:
 		err = d.deleteTodo()
 	}
@@ -48,14 +48,14 @@ func (d *dav) deleteList(r *server.Reading) (cmd todo.Command, err error) {
 
 // deleteTodo deletes the to-do in the path, and moves its subtasks up a level. That may take several batches.
 // An app may delete all the subtasks at the same time, and each of those deletions makes a batch fail. So deleteTodo
-// retries until the write timeout, which is more often than server.Propose does.
+// retries until the write timeout, which is more often than server.WritePlanned does.
 func (d *dav) deleteTodo() error {
 	ctx, cancel := context.WithTimeout(d.r.Context(), d.env.Timeout)
 	defer cancel()
 
 	for ctx.Err() == nil {
 		var isLastBatch bool
-		res, err := d.proposeWithin(ctx, func(r *server.Reading) (cmd todo.Command, err error) {
+		res, err := d.writePlannedWithin(ctx, func(r *server.Reading) (cmd todo.Command, err error) {
 			list, err := d.pathList(r)
 			if err != nil {
 				return cmd, err

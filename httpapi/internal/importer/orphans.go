@@ -31,7 +31,7 @@ const (
 func (im *Importer) adoptPart(part []orphan) error {
 	for {
 		var orphanOfOp []int
-		res, err := im.propose(func(r *server.Reading) (ops []todo.Op) {
+		res, err := im.writePlanned(func(r *server.Reading) (ops []todo.Op) {
 			ops, orphanOfOp = im.planParents(r, part)
 			return ops
 		}, todo.Outdated)

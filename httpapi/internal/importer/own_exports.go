@@ -9,7 +9,7 @@ import (
 	"todod/httpapi/internal/problem"
 	"todod/httpapi/internal/wire"
 	"todod/server"
-	"todod/server/calendar/propose"
+	"todod/server/calendar/plan"
 )
 
 // laterFilled has the fields that a first import may have to leave empty, so that a second one of the same file fills them.
@@ -75,7 +75,7 @@ func (im *Importer) adoptProperties() error {
 	if from.TZ+from.Title+from.Colour+from.Sort == "" {
 		return nil
 	}
-	res, err := im.propose(func(r *server.Reading) []todo.Op {
+	res, err := im.writePlanned(func(r *server.Reading) []todo.Op {
 		return slices.Concat(im.planZone(r, from), im.planLook(r, from))
 	})
 	if err != nil {
@@ -105,7 +105,7 @@ func (im *Importer) planZone(r *server.Reading, fileList *api.List) []todo.Op {
 	op, err := wire.PatchOf(&api.ListPatch{TZ: &fileList.TZ})
 	op.Kind, op.List = todo.PatchList, im.cfg.List
 	if err == nil {
-		err = propose.Check(&todo.Command{Ops: []todo.Op{op}})
+		err = plan.Check(&todo.Command{Ops: []todo.Op{op}})
 	}
 	if err == nil && im.cfg.Identity == 0 { // the list did not exist before the import
 		return []todo.Op{op}
@@ -134,7 +134,7 @@ func (im *Importer) planLook(r *server.Reading, fileList *api.List) []todo.Op {
 	op, err := wire.PatchOf(&patch)
 	op.Kind, op.List = todo.PatchList, im.cfg.List
 	if err == nil {
-		err = propose.Check(&todo.Command{Ops: []todo.Op{op}})
+		err = plan.Check(&todo.Command{Ops: []todo.Op{op}})
 	}
 	if err != nil {
 		im.report.remark(fmt.Sprintf("the title, colour and sort of the list were left out: %s", err))

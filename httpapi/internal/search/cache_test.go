@@ -124,7 +124,7 @@ func (s *store) install(from *store) {
 
 func (s *store) backup() []byte {
 	var b bytes.Buffer
-	_, err := s.r.Backup(&b, fsm.BackupInfo{Group: "g1", Node: "n1"})
+	_, err := s.r.Backup(&b, fsm.BackupInfo{ClusterID: "g1", Node: "n1"})
 	s.check(err)
 	return b.Bytes()
 }

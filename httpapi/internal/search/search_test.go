@@ -32,7 +32,7 @@ func newStore(t testing.TB) *store {
 	t.Cleanup(func() { r.Abandon() })
 	s := &store{t: t, r: r}
 	s.apply(&machine.Command{Type: fsm.TypeTerm, Version: 1, Payload: fsm.Term{Node: "n1", Epoch: 7}.Encode()},
-		&machine.Command{Type: fsm.TypeVersion, Version: 1, Payload: fsm.Version{Group: fsm.MaxVersion}.Encode()})
+		&machine.Command{Type: fsm.TypeVersion, Version: 1, Payload: fsm.Version{ClusterVersion: fsm.MaxVersion}.Encode()})
 	return s
 }
 

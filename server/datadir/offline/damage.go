@@ -100,15 +100,15 @@ func openStopped(data, id string, readOnly bool) (node stoppedNode, err error) {
 	}
 	_, keyID, _ := nodekey.Parse(keyPEM) // "" if it is damaged
 
-	folderID, group := raftlog.Owner(f.Dir)
-	if group == "" && stateErr != nil && keyID != "" {
+	folderID, clusterID := raftlog.Owner(f.Dir)
+	if clusterID == "" && stateErr != nil && keyID != "" {
 		replica, _ := fsm.Inspect(f.Dir) // a damaged one names no cluster
-		folderID, group = keyID, replica.Cluster
+		folderID, clusterID = keyID, replica.ClusterID
 	}
-	keyAgreesWithLog := group != "" && keyID == folderID
-	stateDiffers := f.Folder != folderID || f.Group != group
+	keyAgreesWithLog := clusterID != "" && keyID == folderID
+	stateDiffers := f.Folder != folderID || f.ClusterID != clusterID
 	switch {
-	case group == "" && stateErr != nil: // no file names the cluster
+	case clusterID == "" && stateErr != nil: // no file names the cluster
 		return node, errors.Join(stateErr, f.Close())
 	case stateErr != nil, keyAgreesWithLog && stateDiffers: // rebuild the state in memory from the other files
 		node.stateLost = true
@@ -116,7 +116,7 @@ func openStopped(data, id string, readOnly bool) (node stoppedNode, err error) {
 		f.Version = 0
 		f.Phase = datadir.Member
 		f.Folder = folderID
-		f.Group = group
+		f.ClusterID = clusterID
 	}
 
 	node.keyLost = f.Phase == datadir.Member && keyID != f.Folder

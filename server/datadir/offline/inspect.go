@@ -19,19 +19,19 @@ import (
 
 // Info describes the data folder of a stopped node.
 type Info struct {
-	ID, Group, Folder string
-	Phase             string
-	NonVoter          bool   // the node is about to join without a vote
-	Term              uint64 // the newest that the node knew
-	LastTerm          uint64 // term and index of the last entry,
-	LastIndex         uint64 // in the log or, if that was truncated, in the replica
-	Replica           fsm.State
-	Servers           []raft.Server         // the members in the newest configuration, committed or not
-	Members           map[string]fsm.Member // with their addresses, by node ID
-	Lost              Loss
-	LostFiles         []string // describes each attached file that a recovery gives up
-	HoldsLostWrites   bool     // the folder is fenced, because it has writes that its cluster has lost
-	OlderThan         string   // see datadir.State
+	ID, ClusterID, Folder string
+	Phase                 string
+	NonVoter              bool   // the node is about to join without a vote
+	Term                  uint64 // the newest that the node knew
+	LastTerm              uint64 // term and index of the last entry,
+	LastIndex             uint64 // in the log or, if that was truncated, in the replica
+	Replica               fsm.State
+	Servers               []raft.Server         // the members in the newest configuration, committed or not
+	Members               map[string]fsm.Member // with their addresses, by node ID
+	Lost                  Loss
+	LostFiles             []string // describes each attached file that a recovery gives up
+	HoldsLostWrites       bool     // the folder is fenced, because it has writes that its cluster has lost
+	OlderThan             string   // see datadir.State
 
 	format0         *fsm.Format0 // nil for later formats
 	entries         []*raft.Log  // those after the replica's last one
@@ -105,7 +105,7 @@ func Inspect(data, id string) (*Info, error) {
 // inspect describes what a recovery can use of a stopped node: the replica, and the log entries that follow it. Damaged
 // files are recorded in the result, and are no error.
 func inspect(node stoppedNode) (info *Info, err error) {
-	info = &Info{ID: node.ID, Group: node.Group, Folder: node.State.Folder, Phase: node.Phase, NonVoter: node.NonVoter,
+	info = &Info{ID: node.ID, ClusterID: node.ClusterID, Folder: node.State.Folder, Phase: node.Phase, NonVoter: node.NonVoter,
 		damage: node.identityDamage(), unreadable: node.unreadable, knowsPeers: len(node.Peers)+len(node.Targets) > 0}
 	info.HoldsLostWrites = node.HoldsLostWrites()
 	info.OlderThan = node.OlderThan
@@ -126,7 +126,7 @@ func inspect(node stoppedNode) (info *Info, err error) {
 	if node.Phase != datadir.Member && !node.Has(datadir.HardStateFile) { // the node has no log
 		return info, nil
 	}
-	log, err := raftlog.Salvage(node.Dir, info.Folder, info.Group, info.Replica.Index, info.Replica.Term)
+	log, err := raftlog.Salvage(node.Dir, info.Folder, info.ClusterID, info.Replica.Index, info.Replica.Term)
 	if err != nil {
 		return nil, logExit(err)
 	}
@@ -185,7 +185,7 @@ func (s *Info) readReplica(f stoppedNode) (err error) {
 		damage = errDamagedReplica
 		err = s.readDamagedReplica(f.Dir)
 	}
-	if cluster := s.Replica.Cluster; cluster != "" && cluster != s.Group && f.Phase == datadir.Member {
+	if cluster := s.Replica.ClusterID; cluster != "" && cluster != s.ClusterID && f.Phase == datadir.Member {
 		damage = errForeignReplica
 		s.loseReplica()
 	}

@@ -56,7 +56,7 @@ func (s *Info) loseReplica() {
 
 // logReaches reports whether the log has lost nothing, and holds all entries up to index.
 func (s *Info) logReaches(dir string, index uint64) bool {
-	log, err := raftlog.Salvage(dir, s.Folder, s.Group, 0, 0)
+	log, err := raftlog.Salvage(dir, s.Folder, s.ClusterID, 0, 0)
 	return err == nil && log.Lost == 0 && uint64(len(log.Entries)) >= index
 }
 

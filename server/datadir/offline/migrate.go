@@ -74,7 +74,7 @@ func inspectFormat0(f *datadir.Folder, info *Info) (_ *Info, err error) {
 	if f.Phase != datadir.Member {
 		return info, nil
 	}
-	if info.format0, err = fsm.InspectFormat0(f.Dir, f.Folder, f.Group); errors.Is(err, fsm.ErrStorage) {
+	if info.format0, err = fsm.InspectFormat0(f.Dir, f.Folder, f.ClusterID); errors.Is(err, fsm.ErrStorage) {
 		return nil, nodeerr.StorageExit(err, "the replica cannot be read: use another node, or restore a backup")
 	} else if err != nil {
 		return nil, logExit(err)

@@ -67,7 +67,7 @@ func TestInterruptedMigrationResumes_Slow(t *testing.T) {
 		if err := errors.Join(err, resumeErr, verifyErr); err != nil {
 			t.Fatalf("stopped at %v: %v", stopped, err)
 		}
-		if after.Format0() || after.Replica.Rev != 2 || after.Group != before.Group || after.Replica.Epoch != before.Replica.Epoch {
+		if after.Format0() || after.Replica.Rev != 2 || after.ClusterID != before.ClusterID || after.Replica.Epoch != before.Replica.Epoch {
 			t.Errorf("stopped at %v: %+v", stopped, after.Info)
 		}
 		wantFiles(t, data+"/n1/before-upgrade-1", files)

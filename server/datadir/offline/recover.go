@@ -33,9 +33,9 @@ const (
 
 // Recovered is the result of a recovery.
 type Recovered struct {
-	ID    string
-	Group string // the new cluster, "" for a node that will join one
-	Aside string // the folder with the old files, in the node's folder
+	ID        string
+	ClusterID string // the new cluster, "" for a node that will join one
+	Aside     string // the folder with the old files, in the node's folder
 }
 
 // Recovery is one exchange of a folder's files.
@@ -134,9 +134,9 @@ func (r *Recovery) prepareNewCluster() error {
 		return info.lossExit()
 	}
 
-	group := rand.Text() // a new cluster ID keeps the old nodes out; a migrated single node keeps its ID
+	clusterID := rand.Text() // a new cluster ID keeps the old nodes out; a migrated single node keeps its ID
 	if r.migrating {
-		group = info.Group
+		clusterID = info.ClusterID
 	}
 	if info.Format0() { // converting the oldest format takes extra room
 		if err := checkRoom(node.Dir); err != nil {
@@ -145,18 +145,18 @@ func (r *Recovery) prepareNewCluster() error {
 	}
 
 	r.crashPoint("recover: started")
-	if err := r.writeFiles(info, self.Address, group); err != nil {
+	if err := r.writeFiles(info, self.Address, clusterID); err != nil {
 		_ = os.RemoveAll(filepath.Join(node.Dir, datadir.RecoverDir)) // it may fill the disk
 		return err
 	}
 	r.recovered = info
 	r.crashPoint("recover: new files written")
-	return r.commit(func(st *datadir.State) { st.Next = group })
+	return r.commit(func(st *datadir.State) { st.Next = clusterID })
 }
 
 // writeFiles durably writes the replica and an empty Raft log for a new single-node cluster named group. The files go into the
 // staging folder datadir.RecoverDir, so a failure leaves the node's data unchanged.
-func (r *Recovery) writeFiles(info *Info, address raft.ServerAddress, group string) (err error) {
+func (r *Recovery) writeFiles(info *Info, address raft.ServerAddress, clusterID string) (err error) {
 	stagingDir := filepath.Join(r.node.Dir, datadir.RecoverDir)
 	defer func() {
 		var exit *nodeerr.Exit
@@ -178,7 +178,7 @@ func (r *Recovery) writeFiles(info *Info, address raft.ServerAddress, group stri
 	index := max(info.LastIndex, info.Lost.To) + 1
 	term := max(info.Term, info.LastTerm) + 1
 	singleNode := raft.Configuration{Servers: []raft.Server{{ID: raft.ServerID(info.ID), Address: address}}}
-	cluster := &fsm.NewCluster{Group: group, Node: info.ID, Index: index, Term: term, Conf: singleNode, Epoch: fsm.NewEpoch()}
+	cluster := &fsm.NewCluster{ClusterID: clusterID, Node: info.ID, Index: index, Term: term, Conf: singleNode, Epoch: fsm.NewEpoch()}
 	if err := r.writeReplica(stagingDir, info, cluster); err != nil {
 		return err
 	}
@@ -188,7 +188,7 @@ func (r *Recovery) writeFiles(info *Info, address raft.ServerAddress, group stri
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(log.Claim(info.Folder, group, true), log.SetTerm(term), log.Close()); err != nil {
+	if err := errors.Join(log.Claim(info.Folder, clusterID, true), log.SetTerm(term), log.Close()); err != nil {
 		return err
 	}
 	return datadir.SyncDir(stagingDir)
@@ -205,7 +205,7 @@ func (r *Recovery) writeReplica(dir string, info *Info, cluster *fsm.NewCluster)
 	fetch := func(_ context.Context, backup fsm.RestoreBackup) error {
 		return replica.StageBackupFrom(r.node.Dir, backup)
 	}
-	replica, err = fsm.Open(fsm.Config{Dir: dir, Group: info.Group, Fetch: fetch, Fatal: func(err error) { fatalErr = err }})
+	replica, err = fsm.Open(fsm.Config{Dir: dir, ClusterID: info.ClusterID, Fetch: fetch, Fatal: func(err error) { fatalErr = err }})
 	if err != nil {
 		return datadir.ReplicaExit(err)
 	}
@@ -346,7 +346,7 @@ func (r *Recovery) exchange() (*Recovered, error) {
 	err = node.Change(func(st *datadir.State) {
 		st.LeaveCluster()
 		st.Phase = datadir.Member
-		st.Group = st.Next
+		st.ClusterID = st.Next
 		st.Folder = folderID
 		if st.Format == 0 && st.Next == "" && len(st.Targets) == 0 { // a migrated node that had no cluster
 			st.Phase = datadir.Empty
@@ -362,7 +362,7 @@ func (r *Recovery) exchange() (*Recovered, error) {
 	r.crashPoint("recover: swap done")
 
 	_ = os.Remove(filepath.Join(node.Dir, datadir.RecoverDir)) // empty by now
-	return &Recovered{ID: before.ID, Group: before.Next, Aside: before.Aside}, nil
+	return &Recovered{ID: before.ID, ClusterID: before.Next, Aside: before.Aside}, nil
 }
 
 // exchangeFile moves one old file aside, and its replacement into place. Each move is durable before the next, so that

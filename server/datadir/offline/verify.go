@@ -78,7 +78,7 @@ func verifyLog(f *datadir.Folder) (first uint64, err error) {
 		return 0, nil
 	}
 	defer func() { err = errors.Join(err, log.Close()) }()
-	if err := log.Claim(f.Folder, f.Group, false); err != nil {
+	if err := log.Claim(f.Folder, f.ClusterID, false); err != nil {
 		return 0, err
 	}
 	return log.FirstIndex()

@@ -72,7 +72,7 @@ func TestWhenABackupIsAttempted(t *testing.T) {
 func classifyFile(t *testing.T, name string, header *fsm.BackupInfo, age time.Duration) string {
 	t.Helper()
 	s := &Schedule{Config: Config{Dir: t.TempDir(), Every: day, Node: "n1", Now: time.Now}}
-	s.Cluster = func() string { return "c1" }
+	s.ClusterID = func() string { return "c1" }
 
 	var content []byte
 	if header != nil {
@@ -107,7 +107,7 @@ func TestWhichFilesBelongToTheSchedule(t *testing.T) {
 	const finished = "todod-n1-19700101T000000Z-7.backup" // the node, the time and the revision
 	const temporary = "." + finished + ".tmp"
 	scheduled := func(cluster, node string, rev, needsVersion uint64) *fsm.BackupInfo {
-		return &fsm.BackupInfo{Scheduled: true, Group: cluster, Node: node, Rev: rev, Needs: needsVersion}
+		return &fsm.BackupInfo{Scheduled: true, ClusterID: cluster, Node: node, Rev: rev, Needs: needsVersion}
 	}
 	own := scheduled("c1", "n1", 7, 0)
 	foreign := scheduled("c2", "n1", 7, 0)
@@ -120,7 +120,7 @@ func TestWhichFilesBelongToTheSchedule(t *testing.T) {
 	}{
 		{"finished", finished, own, 0, "own"},
 		{"renamed", "todod-n1-19700101T000000Z-8.backup", own, 0, "ignored"},
-		{"made by hand", finished, &fsm.BackupInfo{Group: "c1", Node: "n1", Rev: 7}, 0, "ignored"},
+		{"made by hand", finished, &fsm.BackupInfo{ClusterID: "c1", Node: "n1", Rev: 7}, 0, "ignored"},
 		{"of a newer release", finished, scheduled("c1", "n1", 7, fsm.MaxVersion+1), 0, "ignored"},
 		{"of another node", "todod-n2-19700101T000000Z-7.backup", scheduled("c1", "n2", 7, 0), 0, "ignored"},
 
@@ -134,7 +134,7 @@ func TestWhichFilesBelongToTheSchedule(t *testing.T) {
 
 		{"of another cluster", finished, foreign, 0, "foreign"},
 		{"of another cluster, without data", finished, scheduled("c2", "n1", 0, 0), 0, "ignored"},
-		{"of another cluster, made by hand", finished, &fsm.BackupInfo{Group: "c2", Rev: 7}, 0, "ignored"},
+		{"of another cluster, made by hand", finished, &fsm.BackupInfo{ClusterID: "c2", Rev: 7}, 0, "ignored"},
 		{"of another cluster and a newer release", finished, scheduled("c2", "n1", 7, fsm.MaxVersion+1), 0, "ignored"},
 	} {
 		if got := classifyFile(t, c.file, c.header, c.age); got != c.want {

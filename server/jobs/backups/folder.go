@@ -50,7 +50,7 @@ func (s *Schedule) ownBackups() (own []ownFile, unfinished []string, err error) 
 		path := filepath.Join(s.Dir, f.Name())
 		header, err := readHeader(path)
 		scheduled := err == nil && header.Scheduled
-		mine := scheduled && header.Node == s.Node && header.Group == s.Cluster()
+		mine := scheduled && header.Node == s.Node && header.ClusterID == s.ClusterID()
 		hasOwnTempName := namesThisNode && temporary && timeAndRev.MatchString(rest)
 		noHeader := err != nil
 		beforeFirstWrite := header.Rev == 0
@@ -61,7 +61,7 @@ func (s *Schedule) ownBackups() (own []ownFile, unfinished []string, err error) 
 		case hasOwnTempName && mine,
 			hasOwnTempName && noHeader && s.isAbandoned(f): // a power failure may leave no header
 			unfinished = append(unfinished, path)
-		case scheduled && !temporary && header.Group != s.Cluster() && !beforeFirstWrite:
+		case scheduled && !temporary && header.ClusterID != s.ClusterID() && !beforeFirstWrite:
 			foreign++
 		}
 	}

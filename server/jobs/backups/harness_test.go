@@ -103,7 +103,7 @@ func (m *host) backup(ctx context.Context, to io.Writer) (fsm.BackupInfo, error)
 	if m.full.Load() {
 		return fsm.BackupInfo{}, errors.New("no room")
 	}
-	return m.replica.Backup(to, fsm.BackupInfo{Group: "c1", Node: "n1", Made: m.Now().UnixMilli(), Scheduled: true})
+	return m.replica.Backup(to, fsm.BackupInfo{ClusterID: "c1", Node: "n1", Made: m.Now().UnixMilli(), Scheduled: true})
 }
 
 // passTime moves the cluster's time, and lets the schedule notice. Sleeping through days would take a step for each second.
@@ -121,14 +121,14 @@ func (m *host) restart() {
 	m.stop()
 	m.Schedule = &Schedule{Config: Config{
 		Dir: m.dir, Data: m.data, Every: day, Keep: 2, Node: "n1",
-		Cluster: func() string { return "c1" },
-		Now:     func() time.Time { return time.Now().Add(time.Duration(m.skipped.Load())) }, // a test can skip days
-		Ready:   func() bool { return true },
-		Event:   func(bool) {},
-		Log:     slog.New(slog.DiscardHandler),
-		Copy:    m.copyTo,
-		Joined:  m.joined.Load,
-		Write:   m.backup,
+		ClusterID: func() string { return "c1" },
+		Now:       func() time.Time { return time.Now().Add(time.Duration(m.skipped.Load())) }, // a test can skip days
+		Ready:     func() bool { return true },
+		Event:     func(bool) {},
+		Log:       slog.New(slog.DiscardHandler),
+		Copy:      m.copyTo,
+		Joined:    m.joined.Load,
+		Write:     m.backup,
 		Room: func() (size, reserve int64, err error) {
 			if m.full.Load() { // the test wants a full disk
 				return 1 << 60, 0, nil // a backup that fits on no disk

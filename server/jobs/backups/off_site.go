@@ -37,10 +37,10 @@ type offSite struct {
 
 // offSiteRecord describes the last good copy. It is a file in the backup folder, so it outlasts a restart.
 type offSiteRecord struct {
-	Cluster string `json:"cluster"`
-	Backup  string `json:"backup"` // the newest file when the copy began
-	Time    int64  `json:"time"`   // when it ended, in Unix ms
-	Warning string `json:"warning,omitempty"`
+	ClusterID string `json:"cluster"`
+	Backup    string `json:"backup"` // the newest file when the copy began
+	Time      int64  `json:"time"`   // when it ended, in Unix ms
+	Warning   string `json:"warning,omitempty"`
 }
 
 // LastOffSite returns when Config.Copy last succeeded for this cluster, in Unix ms; 0 for never.
@@ -93,13 +93,13 @@ func (s *Schedule) runOffSite(ctx context.Context) {
 // copyOffSite calls Config.Copy, unless the newest backup has been copied. It never copies a folder without a backup of this
 // cluster, because that copy could expire a good one.
 func (s *Schedule) copyOffSite(ctx context.Context) error {
-	cluster := s.Cluster()
+	cluster := s.ClusterID()
 	// This file describes the last good copy, so that a restart does not repeat the copy. The record does not count if
 	// it is another cluster's, or names an empty backup from before the first write.
 	recordPath := filepath.Join(s.Dir, ".off-site-"+s.Node+".json")
 	var record offSiteRecord
 	stored, err := os.ReadFile(recordPath)
-	if err != nil || json.Unmarshal(stored, &record) != nil || record.Cluster != cluster || s.wasEmpty(record.Backup) {
+	if err != nil || json.Unmarshal(stored, &record) != nil || record.ClusterID != cluster || s.wasEmpty(record.Backup) {
 		record = offSiteRecord{} // the next copy replaces the file
 	}
 	s.offSite.publish(record) // for the status
@@ -109,7 +109,7 @@ func (s *Schedule) copyOffSite(ctx context.Context) error {
 		return nil
 	}
 
-	record = offSiteRecord{Cluster: cluster, Backup: newest}
+	record = offSiteRecord{ClusterID: cluster, Backup: newest}
 	if err := s.copyWithoutRotation(ctx, cluster); err != nil {
 		w, ok := errors.AsType[warning](err) // a warning means that the copy itself succeeded
 		if !ok {

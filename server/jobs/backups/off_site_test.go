@@ -32,19 +32,19 @@ func runSchedule(t *testing.T, dir, cluster string, every time.Duration,
 
 	s = &Schedule{Config: Config{
 		Dir: dir, Every: every, Keep: 1, Node: "n1",
-		Cluster: func() string { return cluster },
-		Now:     time.Now,
-		Ready:   func() bool { return true },
-		Event:   func(bool) {},
-		Log:     slog.New(slog.DiscardHandler),
-		Copy:    copyTo,
-		Paused:  paused.Load,
+		ClusterID: func() string { return cluster },
+		Now:       time.Now,
+		Ready:     func() bool { return true },
+		Event:     func(bool) {},
+		Log:       slog.New(slog.DiscardHandler),
+		Copy:      copyTo,
+		Paused:    paused.Load,
 		Make: func(context.Context) (fsm.BackupInfo, io.ReadCloser, error) {
 			if cluster == "" {
 				return fsm.BackupInfo{}, nil, errors.New("no cluster")
 			}
 			var b bytes.Buffer
-			info := fsm.BackupInfo{Group: cluster, Node: "n1", Made: time.Now().UnixMilli(), Scheduled: true}
+			info := fsm.BackupInfo{ClusterID: cluster, Node: "n1", Made: time.Now().UnixMilli(), Scheduled: true}
 			about, err := replica.Backup(&b, info)
 			return about, io.NopCloser(&b), err
 		},

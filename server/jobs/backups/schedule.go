@@ -21,17 +21,17 @@ import (
 
 // Config configures a Schedule.
 type Config struct {
-	Dir     string // see MakeDir
-	Every   time.Duration
-	Keep    int                  // how many backups to keep
-	Node    string               // ID of this node
-	Cluster func() string        // ID of its cluster, "" while it has none
-	Now     func() time.Time     // the cluster's time, which can go back or stand still
-	Held    func() time.Duration // the part of Now that does not count for deletion by age; optional
-	Ready   func() bool          // whether the node can make a backup
-	Make    func(context.Context) (fsm.BackupInfo, io.ReadCloser, error)
-	Event   func(made bool) // called for each backup, and for the first failure in a row
-	Log     *slog.Logger
+	Dir       string // see MakeDir
+	Every     time.Duration
+	Keep      int                  // how many backups to keep
+	Node      string               // ID of this node
+	ClusterID func() string        // ID of its cluster, "" while it has none
+	Now       func() time.Time     // the cluster's time, which can go back or stand still
+	Held      func() time.Duration // the part of Now that does not count for deletion by age; optional
+	Ready     func() bool          // whether the node can make a backup
+	Make      func(context.Context) (fsm.BackupInfo, io.ReadCloser, error)
+	Event     func(made bool) // called for each backup, and for the first failure in a row
+	Log       *slog.Logger
 
 	// Paused reports whether no backup and no off-site copy may begin now; optional.
 	Paused func() bool
@@ -200,7 +200,7 @@ func (s *Schedule) Run(ctx context.Context) {
 // the newest backup is missing or damaged, both are zero, so that a backup is due at once. An epoch of the data lasts
 // from one restore to the next.
 func (s *Schedule) resume(ctx context.Context) {
-	s.memory.cluster = s.Cluster()
+	s.memory.cluster = s.ClusterID()
 	own, _ := s.readFolder(ctx)
 	var intervalStart time.Time
 	var coveredEpoch uint64
@@ -271,7 +271,7 @@ func (s *Schedule) makeBackup(ctx context.Context, intervalOver, extra bool) err
 	}
 
 	s.memory.damaged.Delete(path) // the new file may have replaced a damaged backup of the same second
-	s.newestVerified.Store(&goodBackup{path, info.Group, info.Made, info.Epoch, info.Entries})
+	s.newestVerified.Store(&goodBackup{path, info.ClusterID, info.Made, info.Epoch, info.Entries})
 	// Each restore begins a new epoch of the data. coveredEpoch is the epoch that has a backup.
 	if s.Epoch != nil {
 		extra = extra || info.Epoch != s.coveredEpoch.Load() // a restore may have come in between

@@ -27,10 +27,10 @@ type goodBackup struct {
 // note names the backups that a node has. It is kept outside the backup folder, so it shows when that folder is another one, as
 // when a disk is not mounted.
 type note struct {
-	Cluster string      `json:"cluster"`
-	Dir     string      `json:"dir"`
-	Files   []notedFile `json:"files,omitempty"`
-	Gone    []notedFile `json:"gone,omitempty"` // the former Files, after all of them disappeared
+	ClusterID string      `json:"cluster"`
+	Dir       string      `json:"dir"`
+	Files     []notedFile `json:"files,omitempty"`
+	Gone      []notedFile `json:"gone,omitempty"` // the former Files, after all of them disappeared
 }
 
 // notedFile identifies a backup. Two of the same second may have one name.
@@ -61,7 +61,7 @@ func (s *Schedule) Last() int64 { return s.lastGood().made }
 func (s *Schedule) LastEntries() uint64 { return s.lastGood().entries }
 
 func (s *Schedule) lastGood() goodBackup {
-	if good := s.newestVerified.Load(); good != nil && good.cluster == s.Cluster() {
+	if good := s.newestVerified.Load(); good != nil && good.cluster == s.ClusterID() {
 		return *good
 	}
 	return goodBackup{}
@@ -81,7 +81,7 @@ func (s *Schedule) Dismiss() error {
 // watchFolder reads the folder again if the node is in another cluster, or if a backup has changed, disappeared or returned.
 // Otherwise it only looks for files by name, which lets an idle disk sleep.
 func (s *Schedule) watchFolder(ctx context.Context) {
-	if s.memory.cluster != s.Cluster() {
+	if s.memory.cluster != s.ClusterID() {
 		s.resume(ctx)
 		return
 	}
@@ -138,8 +138,8 @@ func (s *Schedule) readFolder(ctx context.Context) ([]ownFile, error) {
 		s.memory.verified, _ = os.Stat(good.path) // without it, the next step verifies the file again
 	}
 	// Without a listing or a cluster ID, own is empty although the backups may still be there.
-	if err == nil && s.Cluster() != "" {
-		if err := s.changeNote(func(n *note) { n.update(s.Cluster(), s.Dir, own, noneKnown) }); err != nil {
+	if err == nil && s.ClusterID() != "" {
+		if err := s.changeNote(func(n *note) { n.update(s.ClusterID(), s.Dir, own, noneKnown) }); err != nil {
 			s.Log.Warn("the backups were not noted", "err", err)
 		}
 	}
@@ -157,7 +157,7 @@ func (s *Schedule) newestGood(ctx context.Context, own []ownFile) *goodBackup {
 		info, err := verify(ctx, f.path)
 		if err == nil {
 			s.memory.damaged.Delete(f.path)
-			return &goodBackup{f.path, info.Group, info.Made, info.Epoch, info.Entries}
+			return &goodBackup{f.path, info.ClusterID, info.Made, info.Epoch, info.Entries}
 		}
 		if ctx.Err() != nil {
 			break
@@ -184,12 +184,12 @@ func (n *note) update(cluster, dir string, own []ownFile, noneKnown bool) {
 	// too, so the missing files do not count as gone.
 	rotatedByOlderRelease := noneKnown && slices.ContainsFunc(files, isNewerThanNoted)
 	switch {
-	case n.Cluster != cluster || n.Dir != dir || slices.ContainsFunc(n.Gone, isPresent):
+	case n.ClusterID != cluster || n.Dir != dir || slices.ContainsFunc(n.Gone, isPresent):
 		n.Gone = nil // the note was about another cluster or folder, or a missing backup has returned
 	case len(n.Gone) == 0 && !rotatedByOlderRelease && !slices.ContainsFunc(n.Files, isPresent): // all noted backups have disappeared
 		n.Gone = n.Files
 	}
-	n.Cluster, n.Dir, n.Files = cluster, dir, files
+	n.ClusterID, n.Dir, n.Files = cluster, dir, files
 }
 
 // changeNote applies change to the note, which lists this node's backups, and rewrites noteFile if the result differs.
@@ -201,7 +201,7 @@ func (s *Schedule) changeNote(change func(*note)) error {
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.note.Cluster == "" { // not loaded yet
+	if m.note.ClusterID == "" { // not loaded yet
 		if text, err := os.ReadFile(filepath.Join(s.Data, noteFile)); err == nil && json.Unmarshal(text, &m.note) == nil {
 			m.stored = string(text)
 		}

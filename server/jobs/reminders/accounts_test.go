@@ -35,7 +35,7 @@ func TestEverybodysRemindersRing(t *testing.T) {
 func TestRenamedListRings(t *testing.T) {
 	for version := range uint64(fsm.MaxVersion) {
 		inCluster(t, func(c *cluster) {
-			c.apply(machine.Command{Type: fsm.TypeVersion, Version: 1, Payload: fsm.Version{Group: version + 1}.Encode()})
+			c.apply(machine.Command{Type: fsm.TypeVersion, Version: 1, Payload: fsm.Version{ClusterVersion: version + 1}.Encode()})
 			c.do(addWithAlarm("bob", "a", "2000-01-01", "08:00"))
 			c.startLeader()
 			time.Sleep(time.Hour)

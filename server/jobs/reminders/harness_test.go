@@ -243,7 +243,7 @@ func (c *cluster) asPerson(name string, cmds ...fsm.AccountCommand) {
 
 // upgradeToVersion2 raises the cluster version to 2, which summaries and snoozes need.
 func (c *cluster) upgradeToVersion2() {
-	c.apply(fsm.NewCommand(fsm.TypeVersion, fsm.Version{Group: 2}.Encode()))
+	c.apply(fsm.NewCommand(fsm.TypeVersion, fsm.Version{ClusterVersion: 2}.Encode()))
 }
 
 // delivered returns the attempts without their message IDs, one a line.

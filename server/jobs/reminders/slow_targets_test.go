@@ -84,7 +84,7 @@ func TestSlowTargetGetsAMessageOnce(t *testing.T) {
 func TestSlowHookGetsAChangeOnce(t *testing.T) {
 	inCluster(t, func(c *cluster) {
 		c.upgradeToVersion2()
-		c.apply(fsm.NewCommand(fsm.TypeVersion, fsm.Version{Group: hookVersion}.Encode()))
+		c.apply(fsm.NewCommand(fsm.TypeVersion, fsm.Version{ClusterVersion: hookVersion}.Encode()))
 		c.addWebhook("t1", "https://example.org/a")
 		if res := c.apply(fsm.ChooseChanges{Target: "t1", On: true}.Command("")); res.Code != todo.OK {
 			t.Fatalf("turning changes on gave the code %d", res.Code)

@@ -26,7 +26,7 @@ func inEachKindOfMove(t *testing.T, f func(t *testing.T, c *cluster, move func(z
 	for name, move := range moves {
 		t.Run(name, func(t *testing.T) {
 			inCluster(t, func(c *cluster) {
-				c.apply(fsm.NewCommand(fsm.TypeVersion, fsm.Version{Group: fsm.MaxVersion}.Encode()))
+				c.apply(fsm.NewCommand(fsm.TypeVersion, fsm.Version{ClusterVersion: fsm.MaxVersion}.Encode()))
 				c.do(todo.Op{Kind: todo.Add, List: "bob", Fields: todo.Fields{Title: "first"}})
 				c.startLeader()
 				f(c.t, c, func(zone string) { move(c, zone) })
@@ -99,7 +99,7 @@ func TestUnrungReminderRingsInTheWest(t *testing.T) {
 
 func TestUpgradeMovesNoReminder(t *testing.T) {
 	inCluster(t, func(c *cluster) {
-		c.apply(fsm.NewCommand(fsm.TypeVersion, fsm.Version{Group: 9}.Encode()))
+		c.apply(fsm.NewCommand(fsm.TypeVersion, fsm.Version{ClusterVersion: 9}.Encode()))
 		c.asPerson("", fsm.Preference{Name: fsm.TimeZone, Value: kathmandu})
 		c.do(addWithAlarm("bob", "skipped", "2000-01-01", "07:15"))
 		c.do(addWithAlarm("bob", "noon", "2000-01-01", "12:00"))
@@ -108,7 +108,7 @@ func TestUpgradeMovesNoReminder(t *testing.T) {
 		c.startLeader()
 		time.Sleep(5 * time.Hour)
 
-		c.apply(fsm.NewCommand(fsm.TypeVersion, fsm.Version{Group: fsm.MaxVersion}.Encode()))
+		c.apply(fsm.NewCommand(fsm.TypeVersion, fsm.Version{ClusterVersion: fsm.MaxVersion}.Encode()))
 		time.Sleep(12 * time.Hour)
 		expect(t, "across the upgrade", c.rang(), "01T04:00 noon, 01T10:00 evening")
 	})

@@ -100,10 +100,10 @@ func (r *roomChecker) Read(b []byte) (int, error) {
 func (s *Staging) CheckVersion(ctx context.Context, about *fsm.BackupInfo) error {
 	ctx, cancel := context.WithTimeout(ctx, raiseTimeout)
 	defer cancel()
-	for s.replica.GroupVersion() < about.Needs {
+	for s.replica.ClusterVersion() < about.Needs {
 		if !tick.Wait(ctx, 50*time.Millisecond) {
 			return nodeerr.Refuse(nodeerr.Version, "the backup needs cluster version %d, and the cluster is at %d: run a newer todod on every node first, without --hold-version",
-				about.Needs, s.replica.GroupVersion())
+				about.Needs, s.replica.ClusterVersion())
 		}
 	}
 	return nil

@@ -67,7 +67,7 @@ func withCluster(t *testing.T, size int, test func(*testing.T, *sim)) {
 		for _, id := range s.ids {
 			s.groups[id] = s.start(id)
 			folder := s.node(id).cfg.Folder.State.Folder
-			req := joining.Request{ID: id, HTTP: id + ":80", Raft: id + ":70", Folder: folder, Reads: fsm.MaxVersion}
+			req := joining.Request{ID: id, HTTP: id + ":80", Raft: id + ":70", Folder: folder, MaxVersion: fsm.MaxVersion}
 			if err := s.node("n1").AddMember(t.Context(), req); err != nil {
 				t.Fatal(err)
 			}
@@ -96,7 +96,7 @@ func (s *sim) start(id string) *Group {
 		Listener: s.net.listen(id + ":70"), Dial: s.net.dialFrom(id + ":70"), Log: log, Key: folder.Key,
 		Lookup: func(_ context.Context, addr string) ([]string, error) { return []string{addr}, nil },
 		Self: func() peer.Identity {
-			return peer.Identity{Group: "G", Node: id, Folder: folder.State.Folder, Boot: id, Addr: id + ":70"}
+			return peer.Identity{ClusterID: "G", Node: id, Folder: folder.State.Folder, Boot: id, Addr: id + ":70"}
 		},
 		Admit: func(context.Context, peer.Identity, bool) *peer.Refused { return nil },
 		Lost:  func(peer.Identity) {}, Refused: func(*peer.Refused) {},
@@ -117,7 +117,7 @@ func (s *sim) start(id string) *Group {
 
 	// A callback that reports a fault fails the test. The others do nothing.
 	g, err := Open(Config{
-		ID: id, Cluster: "G", MaxVersion: fsm.MaxVersion, Folder: folder, Port: port, Log: log, Now: time.Now,
+		ID: id, ClusterID: "G", MaxVersion: fsm.MaxVersion, Folder: folder, Port: port, Log: log, Now: time.Now,
 		Metrics:        NewMetrics(prometheus.NewRegistry(), running.Load),
 		RequestTimeout: 5 * time.Second, Expiry: time.Minute, MarkInterval: time.Hour, ScrubInterval: time.Hour,
 		Simulation: Simulation{NoSync: true, Disk: &s.free},

@@ -14,7 +14,8 @@
 // Some parts run by themselves: fast failover (election.go, election_silence.go), log compaction (log_truncation.go), the promotion
 // of new members (member_promote.go), version upgrades (upgrade.go) and the comparison of replicas (divergence.go).
 //
-// The package knows nothing of reminders, alerts, backups or DNS. Package server adds them through [Config]. See ../../DESIGN.md.
+// Package server adds the jobs for reminders, alerts, backups and DNS through [Config]. This package only names two of their
+// commands: it admits the result of a delivery in any case, and asks for the backup of a restore. See ../../DESIGN.md.
 package consensus
 
 import (
@@ -34,7 +35,7 @@ import (
 
 // Config configures a Group. Settings without a comment are those of server.Config. All functions are required.
 type Config struct {
-	ID, Cluster                  string // the IDs of the node and of its cluster
+	ID, ClusterID                string // the IDs of the node and of its cluster
 	AdvertiseHTTP, AdvertiseRaft string
 	Version                      string
 	MinVersion                   uint64 // the lowest cluster version at which this node serves

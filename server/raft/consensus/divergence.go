@@ -236,7 +236,7 @@ func differing(own machine.Hash, hashes map[string]machine.Hash) (ids []string) 
 func (d *divergence) fence(own machine.Hash, hashes map[string]machine.Hash) {
 	g := d.g
 	report := fenceReport{
-		Node: g.id, Group: g.cfg.Cluster, Time: g.cfg.Now().UTC(),
+		Node: g.id, ClusterID: g.cfg.ClusterID, Time: g.cfg.Now().UTC(),
 		Divergence: Divergence{Index: own.Index, Agreed: d.lastAgreedIndex.Load(), Hashes: hashes},
 	}
 	for _, id := range differing(own, hashes) {
@@ -273,11 +273,11 @@ var errFenced = errors.New("this node is fenced")
 
 // fenceReport is the content of datadir.FenceFile.
 type fenceReport struct {
-	Node    string    `json:"node"`
-	Group   string    `json:"group"`
-	Time    time.Time `json:"time"`
-	History bool      `json:"history_differs"` // the applied commands or their results differ
-	Rows    bool      `json:"rows_differ"`     // the stored rows differ
+	Node      string    `json:"node"`
+	ClusterID string    `json:"group"`
+	Time      time.Time `json:"time"`
+	History   bool      `json:"history_differs"` // the applied commands or their results differ
+	Rows      bool      `json:"rows_differ"`     // the stored rows differ
 	// LostWrites is read by datadir.Folder.HoldsLostWrites.
 	LostWrites bool `json:"lost_writes,omitempty"`
 	Divergence

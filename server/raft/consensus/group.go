@@ -61,6 +61,7 @@ type Group struct {
 	peers             *peerHealth
 	readiness         readiness
 	readIndex         *readIndex
+	catchUp           *commitCatchUp
 	commitPoll        *commitPoll
 	disk              *diskWatch
 	divergence        *divergence
@@ -104,7 +105,8 @@ func Open(cfg Config) (*Group, error) {
 
 	g.forwarder = &forwarder{g: g}
 	g.largeForwarder = &forwarder{g: g}
-	g.readIndex = newReadIndex(g)
+	g.readIndex = &readIndex{g: g}
+	g.catchUp = &commitCatchUp{g: g, news: make(chan struct{}, 1)}
 	g.commitPoll = &commitPoll{g: g, changed: make(chan struct{}, 1)}
 	g.peers = newPeerHealth(g)
 	g.readiness.g = g
@@ -204,7 +206,7 @@ func (g *Group) openFiles() (err error) {
 	}()
 
 	// The log must belong to this folder and this cluster. Only a node that is no member yet may begin a new log.
-	if err := g.logs.Claim(g.cfg.Folder.State.Folder, g.cfg.Cluster, !isMember); err != nil {
+	if err := g.logs.Claim(g.cfg.Folder.State.Folder, g.cfg.ClusterID, !isMember); err != nil {
 		return err
 	}
 
@@ -254,7 +256,7 @@ func (l LostReplica) Unwrap() error { return l.Exit }
 func (g *Group) openReplica(fileMissing bool) (err error) {
 	g.replica, err = fsm.Open(fsm.Config{
 		Dir:        g.cfg.Folder.Dir,
-		Group:      g.cfg.Cluster,
+		ClusterID:  g.cfg.ClusterID,
 		NoSync:     g.cfg.Simulation.NoSync,
 		MaxVersion: g.cfg.MaxVersion,
 		Fatal:      g.cfg.StorageFailed,

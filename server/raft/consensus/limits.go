@@ -33,7 +33,7 @@ const (
 	maxForwardOps   = 2000
 
 	// commitTimeout is how soon after the last write a leader sends its commit index. The timer also runs while idle, so
-	// a shorter one costs CPU. Reads and event streams do not wait for it; see catchUpTo and commitPoll.
+	// a shorter one costs CPU. Reads and event streams do not wait for it; see commitCatchUp and commitPoll.
 	commitTimeout = 75 * time.Millisecond
 	// trailingLogs entries stay in the log after a snapshot, so that a node that was away for a moment needs no
 	// snapshot. Long entries are bounded by trailingBytes, down to minTrailingLogs entries.

@@ -10,7 +10,7 @@ import (
 // lostWritesReport is the content of datadir.FenceFile in a folder that has writes which its cluster has lost.
 type lostWritesReport struct {
 	Node       string                  `json:"node"`
-	Group      string                  `json:"group"`
+	ClusterID  string                  `json:"group"`
 	Time       time.Time               `json:"time"`
 	LostWrites raftguard.Contradiction `json:"lost_writes"`
 }
@@ -19,5 +19,5 @@ type lostWritesReport struct {
 func (g *Group) onContradiction(c raftguard.Contradiction) {
 	g.log.Error("the leader lacks log entries that this node has applied",
 		"peer", c.Leader, "term", c.LeaderTerm, "applied", c.Applied.Index)
-	g.fence(lostWritesReport{Node: g.id, Group: g.cfg.Cluster, Time: g.cfg.Now().UTC(), LostWrites: c}, datadir.LostWrites(g.id))
+	g.fence(lostWritesReport{Node: g.id, ClusterID: g.cfg.ClusterID, Time: g.cfg.Now().UTC(), LostWrites: c}, datadir.LostWrites(g.id))
 }

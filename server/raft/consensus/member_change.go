@@ -206,7 +206,7 @@ func (l *Leadership) checkJoin(ctx context.Context, req joining.Request) error {
 	if err := l.checkMemberVersion(req); err != nil {
 		return err
 	}
-	if group := l.g.cfg.Cluster; req.Group != "" && req.Group != group {
+	if clusterID := l.g.cfg.ClusterID; req.ClusterID != "" && req.ClusterID != clusterID {
 		return nodeerr.Refuse(nodeerr.Conflict,
 			"the data folder of node %s belongs to another cluster: run 'todod reset --join TOKEN' on this machine", req.ID)
 	}

@@ -25,7 +25,7 @@ var gauges = []struct {
 	{"raft_log_free_bytes", "Bytes of the log's segment files that hold no entries.",
 		func(g *Group) float64 { return float64(g.logs.Size().Free) }},
 	{"group_version", "Version of the cluster. Commands of a higher version are refused.",
-		func(g *Group) float64 { return float64(g.replica.GroupVersion()) }},
+		func(g *Group) float64 { return float64(g.replica.ClusterVersion()) }},
 	{"reads_version", "Highest cluster version that this node can read.",
 		func(g *Group) float64 { return float64(g.cfg.MaxVersion) }},
 	{"snapshot_loops", "Nodes that this one sent the whole replica three times or more within 5 minutes.",

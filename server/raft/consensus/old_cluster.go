@@ -22,7 +22,7 @@ import (
 // members raises the version, without waiting for the others. An older program stops at that entry.
 
 // hasMinVersion reports whether the replica has reached the lowest version at which this node serves.
-func (g *Group) hasMinVersion() bool { return g.replica.GroupVersion() >= g.cfg.MinVersion }
+func (g *Group) hasMinVersion() bool { return g.replica.ClusterVersion() >= g.cfg.MinVersion }
 
 // findOldCluster finds out whether the folder belongs to a cluster below the lowest version. It refuses --hold-version for
 // such a folder, because this program would end the way back. Call it after beginReplay.
@@ -34,7 +34,7 @@ func (g *Group) findOldCluster() error {
 		return nil
 	}
 
-	version := g.replica.GroupVersion()
+	version := g.replica.ClusterVersion()
 	index, term := g.replica.LastEntry()
 	err := g.logs.Tail(index, term, func(entry *raft.Log) error {
 		if entry.Type != raft.LogCommand {
@@ -77,7 +77,7 @@ func (g *Group) CheckUpgrade() error {
 	var holders []string
 	for _, id := range g.MemberIDs() {
 		p, alive := g.peers.state(id)
-		if alive && p.lastPong.Holds && p.lastPong.Reads >= g.cfg.MinVersion {
+		if alive && p.lastPong.Holds && p.lastPong.MaxVersion >= g.cfg.MinVersion {
 			holders = append(holders, id)
 		}
 	}
@@ -88,7 +88,7 @@ func (g *Group) CheckUpgrade() error {
 		step = "finish that upgrade first, by restarting " + strings.Join(holders, ", ") + " without --hold-version"
 	}
 	return nodeerr.Refuse(nodeerr.Joining, "the cluster is at version %d, and this todod serves from version %d: %s",
-		g.replica.GroupVersion(), g.cfg.MinVersion, step)
+		g.replica.ClusterVersion(), g.cfg.MinVersion, step)
 }
 
 // logWaitForUpgrade logs each new reason for which this node waits, until it serves.
@@ -112,7 +112,7 @@ func (g *Group) CheckPeerVersion(ctx context.Context, id string) error {
 	if err != nil || json.Unmarshal(body, &reply) != nil {
 		return fmt.Errorf("node %s cannot ask node %s for its version yet", g.id, id)
 	}
-	if reply.Reads < g.cfg.MinVersion {
+	if reply.MaxVersion < g.cfg.MinVersion {
 		return fmt.Errorf("the todod of node %s is too old to run beside that of node %s: upgrade it", id, g.id)
 	}
 	return nil
@@ -121,12 +121,12 @@ func (g *Group) CheckPeerVersion(ctx context.Context, id string) error {
 // raiseToMinVersion raises the cluster to the lowest version at which this node serves. The voters that elected this leader
 // support it. The result is false if the leadership has ended.
 func (l *Leadership) raiseToMinVersion() bool {
-	rise := fsm.Version{Group: l.g.cfg.MinVersion}
+	rise := fsm.Version{ClusterVersion: l.g.cfg.MinVersion}
 	for !l.g.hasMinVersion() && l.ctx.Err() == nil {
 		if _, err := l.propose(l.ctx, fsm.TypeVersion, rise.Encode()); err != nil {
 			tick.Wait(l.ctx, 10*time.Millisecond)
 		} else if l.g.beganInOldCluster {
-			l.g.log.Info(raisedVersion, "version", rise.Group)
+			l.g.log.Info(raisedVersion, "version", rise.ClusterVersion)
 		}
 	}
 	return l.ctx.Err() == nil

@@ -58,16 +58,16 @@ type peerState struct {
 
 // pong is a node's answer to a ping.
 type pong struct {
-	Now       int64            `json:"now"` // its clock, Unix microseconds
-	Term      uint64           `json:"term"`
-	LastTerm  uint64           `json:"last_term"` // of the last entry of its log
-	LastIndex uint64           `json:"last_index"`
-	Applied   uint64           `json:"applied"`
-	Leader    string           `json:"leader"` // as this node sees it
-	Leads     bool             `json:"leads"`
-	Version   string           `json:"version"`
-	Reads     uint64           `json:"reads"` // the highest version of a cluster that it supports
-	Disk      diskmeter.Health `json:"disk"`
+	Now        int64            `json:"now"` // its clock, Unix microseconds
+	Term       uint64           `json:"term"`
+	LastTerm   uint64           `json:"last_term"` // of the last entry of its log
+	LastIndex  uint64           `json:"last_index"`
+	Applied    uint64           `json:"applied"`
+	Leader     string           `json:"leader"` // as this node sees it
+	Leads      bool             `json:"leads"`
+	Version    string           `json:"version"`
+	MaxVersion uint64           `json:"reads"` // the highest version of a cluster that it supports
+	Disk       diskmeter.Health `json:"disk"`
 	report.Notes
 	// RareProbes says that the node does not rely on frequent disk probes by its peers until it reports a hanging write.
 	RareProbes bool          `json:"rare,omitempty"`
@@ -91,7 +91,7 @@ func (g *Group) pong(ping []byte) pong {
 		Leader:     g.LeaderID(),
 		Leads:      g.raft.State() == raft.Leader,
 		Version:    g.cfg.Version,
-		Reads:      g.cfg.MaxVersion,
+		MaxVersion: g.cfg.MaxVersion,
 		Disk:       g.disk.Health(),
 		RareProbes: true, // only 0.12.0 still reads it
 	}

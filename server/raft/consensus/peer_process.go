@@ -80,7 +80,7 @@ func (l *Leadership) checkRetry(ctx context.Context, req joining.Request) error 
 	}
 
 	// A node names no cluster until it has the answer, and runs Raft only afterwards.
-	if req.Group == "" && l.hasRunRaft(recorded) {
+	if req.ClusterID == "" && l.hasRunRaft(recorded) {
 		return nodeerr.Refuse(nodeerr.Conflict, "node %s has joined already, and this data folder is a copy from before that: "+
 			"if 'todod status' on a member shows %[1]s as down, run 'todod token --replace %[1]s' there, "+
 			"then 'todod reset --join TOKEN' on this machine. "+

@@ -140,21 +140,21 @@ func idsOf(servers []raft.Server) (ids []string) {
 
 // Member is a member of the cluster as a node sees it.
 type Member struct {
-	ID        string
-	HTTP      string // advertised address
-	Raft      string // advertised address
-	Voter     bool
-	NonVoter  bool            // it joined to stay without a vote
-	Alive     *bool           // nil if unknown
-	Contact   time.Duration   // time since it last answered, -1 if never
-	RoundTrip time.Duration   // of its last answer to a ping
-	Applied   uint64          // the log index that it last reported as applied
-	Version   string          // of its todod
-	Reads     uint64          // the highest cluster version that it supports, 0 if unknown
-	Disk      diskmeter.State // "" if unknown, as for a member that is down
-	Upkeep    report.Upkeep   // as last reported
-	Report    report.Report   // as last reported; empty for a member that is down or older
-	Free      int64           // free bytes on its disk, 0 if unknown
+	ID         string
+	HTTP       string // advertised address
+	Raft       string // advertised address
+	Voter      bool
+	NonVoter   bool            // it joined to stay without a vote
+	Alive      *bool           // nil if unknown
+	Contact    time.Duration   // time since it last answered, -1 if never
+	RoundTrip  time.Duration   // of its last answer to a ping
+	Applied    uint64          // the log index that it last reported as applied
+	Version    string          // of its todod
+	MaxVersion uint64          // the highest cluster version that it supports, 0 if unknown
+	Disk       diskmeter.State // "" if unknown, as for a member that is down
+	Upkeep     report.Upkeep   // as last reported
+	Report     report.Report   // as last reported; empty for a member that is down or older
+	Free       int64           // free bytes on its disk, 0 if unknown
 
 	Holds bool          // it runs with Config.HoldVersion
 	Stuck time.Duration // how long its state machine has made no progress; 0 unless that is too long
@@ -200,7 +200,7 @@ func (h *peerHealth) describe(member *Member) {
 		notes := h.g.notes()
 		member.Applied, _ = h.g.replica.Applied()
 		member.Version = h.g.cfg.Version
-		member.Reads = h.g.cfg.MaxVersion
+		member.MaxVersion = h.g.cfg.MaxVersion
 		member.Holds = h.g.cfg.HoldVersion
 		member.Stuck = h.g.stuck(&notes)
 		member.Report = notes.Report
@@ -221,7 +221,7 @@ func (h *peerHealth) describe(member *Member) {
 	member.Contact = time.Since(p.lastHeard)
 	member.Applied = p.lastPong.Applied
 	member.Version = p.lastPong.Version
-	member.Reads = p.lastPong.Reads
+	member.MaxVersion = p.lastPong.MaxVersion
 	member.RoundTrip = p.roundTrip
 	member.Upkeep = p.lastPong.Upkeep
 	if alive { // these would be out of date for a member that is down
@@ -294,4 +294,12 @@ func (g *Group) learnAddresses(conf raft.Configuration) (complete bool) {
 		g.cfg.SavePeers(peers)
 	}
 	return complete
+}
+
+// LastContact returns the time since this node heard from a leader: 0 on the leader, -1 for never.
+func (g *Group) LastContact() time.Duration {
+	if g.raft.State() == raft.Leader {
+		return 0
+	}
+	return g.transport.LastContact()
 }

@@ -36,13 +36,6 @@ type readIndex struct {
 	mu      sync.Mutex
 	next    *readRound
 	running bool
-
-	catchUp struct {
-		sync.Mutex
-		to      commitPoint
-		running bool
-		news    chan struct{} // holds a token when to has changed
-	}
 }
 
 // readRound is one confirmation of the leader. Its reads share one timer.
@@ -50,12 +43,6 @@ type readRound struct {
 	ctx    context.Context // ends with the round, at the latest readTimeout after the first read joined
 	cancel context.CancelFunc
 	result atomic.Pointer[commitPoint] // nil unless a leader was confirmed
-}
-
-func newReadIndex(g *Group) *readIndex {
-	r := &readIndex{g: g}
-	r.catchUp.news = make(chan struct{}, 1)
-	return r
 }
 
 // join returns the next round.
@@ -209,7 +196,7 @@ func (r *readIndex) acceptReply(leader route, reply []byte) (commitPoint, error)
 		return commitPoint{}, nodeerr.Refuse(nodeerr.NoLeader, "the leader's log does not fit this node's data: ask another node")
 	}
 	if g.raft.CommitIndex() < commit.index {
-		r.catchUpTo(commit)
+		g.catchUp.advanceTo(commit)
 	}
 	return commit, nil
 }
@@ -272,72 +259,6 @@ func (g *Group) readIndexReply(at commitPoint, confirmed bool) []byte {
 	return encodeCommitPoint(at, confirmed)
 }
 
-// catchUpTo advances this follower's commit index to the leader's, without waiting up to commitTimeout for the next message.
-func (r *readIndex) catchUpTo(target commitPoint) {
-	r.catchUp.Lock()
-	defer r.catchUp.Unlock()
-	if target.term > r.catchUp.to.term || target.index > r.catchUp.to.index {
-		r.catchUp.to = target
-		select {
-		case r.catchUp.news <- struct{}{}:
-		default:
-		}
-	}
-	if !r.catchUp.running {
-		r.catchUp.running = r.g.tasks.Go(r.catchUpLoop)
-	}
-}
-
-// The pauses between attempts to advance the commit index: the entry may still be on its way.
-const (
-	minCatchUpPause = 250 * time.Microsecond
-	maxCatchUpPause = 8 * time.Millisecond
-)
-
-// catchUpLoop tries to advance this follower's commit index to r.catchUp.to, with backoff, because the entry may still
-// be on its way. It returns when the index is reached, the term changes or the group stops.
-func (r *readIndex) catchUpLoop() {
-	var lastTarget commitPoint
-	for pause := minCatchUpPause; ; pause = min(2*pause, maxCatchUpPause) {
-		r.catchUp.Lock()
-		target := r.catchUp.to
-		// Stop once the entry is committed here, even if unapplied. advanceCommit imitates a message of the leader, so
-		// further calls would hide a dead leader from Raft.
-		if r.g.raft.CommitIndex() >= target.index || r.g.raft.CurrentTerm() != target.term {
-			r.catchUp.running = false
-			r.catchUp.Unlock()
-			return
-		}
-		r.catchUp.Unlock()
-		r.g.advanceCommit(target)
-		if target != lastTarget { // reset the backoff for each new target
-			lastTarget = target
-			pause = minCatchUpPause
-		}
-		if !tick.WaitOr(r.g.ctx, pause, r.catchUp.news) {
-			r.catchUp.Lock()
-			r.catchUp.running = false
-			r.catchUp.Unlock()
-			return
-		}
-	}
-}
-
-// advanceCommit gives this follower the message that its leader would send: an empty AppendEntries after the committed
-// entry. A follower with another entry there refuses it. The previous entry is never 0, because Raft skips that check
-// then and would commit a diverged tail.
-func (g *Group) advanceCommit(at commitPoint) {
-	if at.index == 0 || at.indexTerm == 0 || g.raft.LastIndex() < at.index ||
-		g.raft.State() != raft.Follower || g.raft.CurrentTerm() != at.term || g.LeaderID() != at.leader {
-		return
-	}
-	_, _ = g.transport.Deliver(&raft.AppendEntriesRequest{
-		RPCHeader:    raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(at.leader), Addr: []byte(at.leader)},
-		Term:         at.term,
-		PrevLogEntry: at.index, PrevLogTerm: at.indexTerm, LeaderCommitIndex: at.index,
-	})
-}
-
 // AwaitReadIndex waits until this node has applied all writes acknowledged before the call. After 1.4 s, or when ctx or the
 // group ends, it returns a NoLeader error that says what it waited for.
 func (g *Group) AwaitReadIndex(ctx context.Context) error {
@@ -376,43 +297,4 @@ func (g *Group) whyUnconfirmed() string {
 // refuseRead returns the error of a linearizable read. It has the same kind for every cause, since clients retry by it.
 func (g *Group) refuseRead(why string) error {
 	return &nodeerr.Error{Kind: nodeerr.NoLeader, Leader: g.LeaderID(), Detail: why + ": try again"}
-}
-
-// AwaitRev waits up to Config.RequestTimeout until this node has applied the revision rev of the data.
-func (g *Group) AwaitRev(ctx context.Context, rev uint64) error {
-	_, appliedRev := g.replica.Applied()
-	if rev <= appliedRev {
-		return nil
-	}
-	ctx, cancel := g.withRequestTimeout(ctx)
-	defer cancel()
-	if g.isLostRev(ctx, rev) { // it will never come, and the replica has all that the cluster has
-		return nil
-	}
-	// A follower learns from the leader's next heartbeat that an entry is committed. A round of readIndex tells it at once.
-	g.readIndex.join()
-	if err := g.replica.WaitRev(ctx, rev); err != nil {
-		_, appliedRev = g.replica.Applied()
-		return nodeerr.Refuse(nodeerr.Behind,
-			"this node has applied rev %d, not yet %d: try again, or ask another node", appliedRev, rev).WithLeader(g.LeaderID())
-	}
-	return nil
-}
-
-// isLostRev reports whether a rev is far above the newest of a cluster that has skipped revs. Such a rev is from before the only
-// voter was restored from an image.
-func (g *Group) isLostRev(ctx context.Context, rev uint64) bool {
-	isFarAhead := func() bool {
-		window, _ := g.replica.Window()
-		return rev > window.Rev+maxRevsAhead && window.Skipped(rev)
-	}
-	return isFarAhead() && g.AwaitReadIndex(ctx) == nil && isFarAhead()
-}
-
-// LastContact returns the time since this node heard from a leader: 0 on the leader, -1 for never.
-func (g *Group) LastContact() time.Duration {
-	if g.raft.State() == raft.Leader {
-		return 0
-	}
-	return g.transport.LastContact()
 }

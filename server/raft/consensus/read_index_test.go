@@ -129,10 +129,10 @@ func TestCatchUpStaysFastUnderLoad(t *testing.T) {
 			// Announce the next entry, and later the entry after it, while neither exists.
 			next := leader.raft.LastIndex() + 1
 			at := commitPoint{leader: leader.id, term: term, index: next, indexTerm: term}
-			follower.readIndex.catchUpTo(at)
+			follower.catchUp.advanceTo(at)
 			time.Sleep(30 * time.Millisecond) // the entry is delayed
 			at.index++
-			follower.readIndex.catchUpTo(at)
+			follower.catchUp.advanceTo(at)
 
 			// Write both entries, and time how long the follower takes to commit the second.
 			write()

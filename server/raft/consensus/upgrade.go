@@ -39,7 +39,7 @@ func (l *Leadership) upgrade() {
 // every member to answer, so that a new cluster has the newest rules from its first write on.
 func (l *Leadership) raiseFirstVersion() {
 	g := l.g
-	if _, rev := g.replica.Applied(); rev == 0 && !g.replica.HasAccounts() && g.replica.GroupVersion() < g.cfg.MaxVersion {
+	if _, rev := g.replica.Applied(); rev == 0 && !g.replica.HasAccounts() && g.replica.ClusterVersion() < g.cfg.MaxVersion {
 		ctx, cancel := context.WithTimeout(l.ctx, raiseTimeout)
 		defer cancel()
 		for g.sharedVersion() == 0 {
@@ -59,12 +59,12 @@ func (l *Leadership) raiseVersion() {
 	}
 	l.tryChange(func() {
 		version := l.g.sharedVersion() // again, because a node may have joined
-		if version <= l.g.replica.GroupVersion() {
+		if version <= l.g.replica.ClusterVersion() {
 			return
 		}
 		ctx, cancel := context.WithTimeout(l.ctx, ElectionTimeout+l.g.electionTime())
 		defer cancel()
-		if _, err := l.propose(ctx, fsm.TypeVersion, fsm.Version{Group: version}.Encode()); err != nil {
+		if _, err := l.propose(ctx, fsm.TypeVersion, fsm.Version{ClusterVersion: version}.Encode()); err != nil {
 			l.g.log.Warn("could not raise the cluster version yet", "to", version, "err", err)
 			return
 		}
@@ -73,13 +73,13 @@ func (l *Leadership) raiseVersion() {
 }
 
 // VersionWillRise reports whether all members support a higher version than the cluster has, as in a new cluster.
-func (g *Group) VersionWillRise() bool { return g.sharedVersion() > g.replica.GroupVersion() }
+func (g *Group) VersionWillRise() bool { return g.sharedVersion() > g.replica.ClusterVersion() }
 
 // sharedVersion returns the highest version that every member supports, non-voters included. It is 0 if some member is
 // not alive or its process has exited: it may return with another program. A member that holds the version allows no rise.
 func (g *Group) sharedVersion() uint64 {
 	if g.cfg.HoldVersion {
-		return g.replica.GroupVersion()
+		return g.replica.ClusterVersion()
 	}
 	least := g.cfg.MaxVersion
 	for _, s := range g.configuration().Servers {
@@ -89,9 +89,9 @@ func (g *Group) sharedVersion() uint64 {
 				return 0
 			}
 			if p.lastPong.Holds { // it runs with --hold-version
-				return g.replica.GroupVersion()
+				return g.replica.ClusterVersion()
 			}
-			least = min(least, p.lastPong.Reads) // Reads is the peer's MaxVersion
+			least = min(least, p.lastPong.MaxVersion)
 		}
 	}
 	return least
@@ -99,11 +99,11 @@ func (g *Group) sharedVersion() uint64 {
 
 // checkMemberVersion refuses a node that does not support the cluster's version.
 func (l *Leadership) checkMemberVersion(req joining.Request) error {
-	group, reads := l.g.replica.GroupVersion(), max(req.Reads, 1)
-	if reads >= group {
+	clusterVersion, maxVersion := l.g.replica.ClusterVersion(), max(req.MaxVersion, 1)
+	if maxVersion >= clusterVersion {
 		return nil
 	}
 	return nodeerr.Refuse(nodeerr.Conflict,
 		"the cluster is at version %d and the todod of node %s reads up to %d: start the node with a newer todod",
-		group, req.ID, reads)
+		clusterVersion, req.ID, maxVersion)
 }

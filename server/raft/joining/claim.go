@@ -16,7 +16,7 @@ type Claim struct {
 }
 
 // claimRole makes a proof valid for one key in one cluster only.
-func claimRole(called peer.Identity) string { return "claim " + called.Group + " " + called.Folder }
+func claimRole(called peer.Identity) string { return "claim " + called.ClusterID + " " + called.Folder }
 
 // Proves reports whether the claim was made with the secret, for the called node, and on the connection with that binding.
 func (c *Claim) Proves(secret string, called peer.Identity, binding []byte) bool {

@@ -30,7 +30,7 @@ func (f Founder) Obstacle(id string, expect int, minVersion uint64, ids []string
 		return fmt.Sprintf("it has the same --id as this node, %s", f.Node)
 	case sameIDIndex >= 0:
 		return fmt.Sprintf("it has the same --id as the node at %s, %s", before[sameIDIndex].Addr, f.Node)
-	case f.Reads < minVersion:
+	case f.MaxVersion < minVersion:
 		return "it runs an older todod: upgrade it first"
 	case f.Expect != expect:
 		return fmt.Sprintf("it has --bootstrap-expect %d, and this node %d", f.Expect, expect)

@@ -15,7 +15,7 @@ func TestObstacle(t *testing.T) {
 	const expect = 3 // --bootstrap-expect
 	const minVersion = 8
 	n2 := peer.Identity{Node: "n2", Folder: "f2"}
-	good := Answer{State: "empty", Reads: minVersion, Expect: expect, Sees: ids}
+	good := Answer{State: "empty", MaxVersion: minVersion, Expect: expect, Sees: ids}
 	for want, change := range map[string]func(*Founder){
 		"":                   func(*Founder) {},
 		"--secret-file":      func(f *Founder) { f.Err = errOtherSecret },
@@ -23,7 +23,7 @@ func TestObstacle(t *testing.T) {
 		"same --id as this":  func(f *Founder) { f.Node = "n1" },
 		"the node at a":      func(f *Founder) { f.Node = "n3" },
 		"--bootstrap-expect": func(f *Founder) { f.Expect = 2 },
-		"upgrade it first":   func(f *Founder) { f.Reads = 0 },
+		"upgrade it first":   func(f *Founder) { f.MaxVersion = 0 },
 		"the same --join":    func(f *Founder) { f.Sees = ids[:2] },
 	} {
 		other := Founder{Addr: "b", Identity: n2, Answer: good}

@@ -24,8 +24,8 @@ import (
 type Request struct {
 	ID, HTTP, Raft string // node ID and advertised addresses
 	Folder         string // data folder ID, the hash of its key
-	Group          string // the cluster that its folder belongs to, "" for none
-	Reads          uint64 // the highest cluster version that it supports; 0 means 1
+	ClusterID      string `json:"Group"` // the cluster that its folder belongs to, "" for none
+	MaxVersion     uint64 `json:"Reads"` // the highest cluster version that it supports; 0 means 1
 	Boot           string // boot ID, set if a member announces new addresses
 	Token          string // the ID of the token by which it joins, "" for none
 	NonVoter       bool   // it wants no vote
@@ -34,8 +34,8 @@ type Request struct {
 
 // Joined is the answer to a Request that was granted.
 type Joined struct {
-	Group   string                  // cluster ID
-	Members map[string]datadir.Peer // the other members by ID; a new node admits only these
+	ClusterID string                  `json:"Group"`
+	Members   map[string]datadir.Peer // the other members by ID; a new node admits only these
 }
 
 // Secret is a secret that admits new nodes. The zero value means no secret, which is enough on one machine.
@@ -56,16 +56,16 @@ type Question struct {
 
 // Answer is the reply to a Question.
 type Answer struct {
-	Failure *nodeerr.Error `json:",omitempty"`
-	Proof   []byte         `json:",omitempty"`
-	Joined  Joined
-	State   string   // a server.State
-	Version uint64   // of its cluster
-	Reads   uint64   // the highest cluster version that it supports; 0 if it does not say
-	Leader  string   // the leader that the node knows
-	Expect  int      // its --bootstrap-expect, while it belongs to no cluster
-	Sees    []string // the sorted IDs that it sees while bootstrapping, its own included
-	Removed []string // those of Question.Members that were removed; nil if the node does not know yet
+	Failure    *nodeerr.Error `json:",omitempty"`
+	Proof      []byte         `json:",omitempty"`
+	Joined     Joined
+	State      string   // a server.State
+	Version    uint64   // of its cluster
+	MaxVersion uint64   `json:"Reads"` // the highest cluster version that it supports; 0 if it does not say
+	Leader     string   // the leader that the node knows
+	Expect     int      // its --bootstrap-expect, while it belongs to no cluster
+	Sees       []string // the sorted IDs that it sees while bootstrapping, its own included
+	Removed    []string // those of Question.Members that were removed; nil if the node does not know yet
 	// Successor says that the node's cluster was recovered from that of the asking node.
 	Successor bool `json:",omitempty"`
 	// OldCopy says that the node yields to Question.Claim.
@@ -118,7 +118,7 @@ func (ask Asker) ask(
 		return responder, answer, fmt.Errorf("unexpected answer from %s: %w", addr, err)
 	case answer.Failure != nil:
 		return responder, answer, answer.Failure
-	case question.Join != nil && answer.Joined.Group == "":
+	case question.Join != nil && answer.Joined.ClusterID == "":
 		return responder, answer, fmt.Errorf("%s answered a request to join without naming its cluster", addr)
 	case secret.Hash != "" && !jointoken.Proves(answer.Proof, secret.Hash, jointoken.Member, binding):
 		return responder, answer, fmt.Errorf("ask %s: %w", addr, errOtherSecret)

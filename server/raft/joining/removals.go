@@ -55,7 +55,7 @@ func (r *Removals) Ask(ctx context.Context, ask Asker, cluster string, members m
 		requests.Go(func() {
 			responder, answer, err := ask.ask(ctx, addr, Secret{}, Question{Members: folders})
 			// Count only a member of this cluster that has the expected key, and that knows the removals already.
-			if err == nil && answer.Removed != nil && responder.Group == cluster && members[responder.Node].Folder == responder.Folder {
+			if err == nil && answer.Removed != nil && responder.ClusterID == cluster && members[responder.Node].Folder == responder.Folder {
 				r.recordReport(responder, answer.Removed)
 			}
 		})

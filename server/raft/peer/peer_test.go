@@ -27,7 +27,7 @@ func TestHandshake(t *testing.T) {
 		reason  Reason
 	}{
 		{"welcome", named("a"), named("b"), nil, "b", Welcome},
-		{"another cluster", Identity{Group: "h", Node: "a"}, named("b"), nil, "b", Group},
+		{"another cluster", Identity{ClusterID: "h", Node: "a"}, named("b"), nil, "b", OtherCluster},
 		{"no cluster yet", named("a"), Identity{Node: "b"}, nil, "b", NotYet},
 		{"the caller has none", Identity{Node: "a"}, named("b"), nil, "b", NotYet},
 		{"another node at the address", named("a"), named("b"), nil, "c", Node},
@@ -57,7 +57,7 @@ func TestHandshake(t *testing.T) {
 			if !errors.As(err, &refused) || refused.Reason != c.reason || refused.Detail == "" || Sent(err) {
 				t.Fatalf("got %+v, sent %v, want an unsent call with the refusal %v", err, Sent(err), c.reason)
 			}
-			if c.caller.Group != c.called.Group { // but not if the refusal comes from outside the caller's cluster
+			if c.caller.ClusterID != c.called.ClusterID { // but not if the refusal comes from outside the caller's cluster
 				if len(refusals) > 0 {
 					t.Errorf("unexpected refusal %+v", <-refusals)
 				}
@@ -81,11 +81,11 @@ func TestHandshakeAnswers(t *testing.T) {
 	removed := impostor
 	removed.kind = byte(Removed)
 	newcomer := impostor // it has made a new key since the TLS handshake, because it begins to join
-	newcomer.from.Group = ""
+	newcomer.from.ClusterID = ""
 	other := welcome
 	other.from.Node = "c"
 	stranger := welcome
-	stranger.from.Group = "h"
+	stranger.from.ClusterID = "h"
 	newer := welcome.encode()
 	newer[len(magic)] = 9 // the protocol version
 
@@ -97,7 +97,7 @@ func TestHandshakeAnswers(t *testing.T) {
 		"another key":     {impostor.encode(), UnknownKey},
 		"begins to join":  {newcomer.encode(), NotYet},
 		"forged removal":  {removed.encode(), UnknownKey},
-		"another cluster": {stranger.encode(), Group},
+		"another cluster": {stranger.encode(), OtherCluster},
 		"another version": {newer, Version},
 		"garbage":         {[]byte("HTTP/1.1 400 Bad Request\r\n\r\n"), 0},
 		"nothing":         {nil, 0},

@@ -65,5 +65,5 @@ func newKey(t *testing.T) (key tls.Certificate, folder string) {
 
 // named returns the identity of a node in the cluster g.
 func named(node string) Identity {
-	return Identity{Group: "g", Node: node, Boot: "b-" + node}
+	return Identity{ClusterID: "g", Node: node, Boot: "b-" + node}
 }

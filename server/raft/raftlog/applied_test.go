@@ -17,7 +17,7 @@ import (
 // writeReplica gives a folder the replica of a cluster that has applied the entries up to index.
 func writeReplica(t *testing.T, dir, cluster string, index uint64) {
 	t.Helper()
-	r, err := fsm.Open(fsm.Config{Dir: dir, Group: cluster, NoSync: true})
+	r, err := fsm.Open(fsm.Config{Dir: dir, ClusterID: cluster, NoSync: true})
 	if err != nil {
 		t.Fatal(err)
 	}

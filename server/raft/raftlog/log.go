@@ -176,7 +176,7 @@ func (l *Log) openSegments(o owner, opt segment.Options) (err error) {
 	opt.NoSync = l.opt.NoSync
 	opt.Stamp = l.txID
 	opt.Steps = stepFunc(l.opt.Step)
-	opt.Applied = replicaBeside{l.dir, o.Group}
+	opt.Applied = replicaBeside{l.dir, o.ClusterID}
 	if opt.NoSync {
 		opt.Size = 64 << 10
 	}
@@ -190,7 +190,7 @@ type replicaBeside struct{ dir, cluster string }
 // Index returns the index of the last entry in the replica. It is 0 if that is unusable or of another cluster.
 func (r replicaBeside) Index() uint64 {
 	replica, err := fsm.Inspect(r.dir)
-	if err != nil || replica.Cluster != r.cluster {
+	if err != nil || replica.ClusterID != r.cluster {
 		return 0
 	}
 	return replica.Index

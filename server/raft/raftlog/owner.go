@@ -19,13 +19,13 @@ const version = 1
 
 // owner identifies the data folder that a log belongs to. In any other folder its votes would count for the wrong node.
 type owner struct {
-	Version int    `json:"version"`
-	Folder  string `json:"folder"`
-	Group   string `json:"group"`
+	Version   int    `json:"version"`
+	Folder    string `json:"folder"`
+	ClusterID string `json:"group"`
 }
 
 // String returns the owner as stored in segment headers.
-func (o owner) String() string { return o.Folder + " " + o.Group }
+func (o owner) String() string { return o.Folder + " " + o.ClusterID }
 
 // owner returns the owner of the log, or raftboltdb.ErrKeyNotFound for a new log.
 func (l *Log) owner() (o owner, err error) {
@@ -39,8 +39,8 @@ func (l *Log) owner() (o owner, err error) {
 
 // Claim checks that the log belongs to a data folder and a cluster. If fresh is set, a log without an owner gets this
 // one; only then can it take entries. The error is an *nodeerr.Exit.
-func (l *Log) Claim(folder, group string, fresh bool) error {
-	want := owner{version, folder, group}
+func (l *Log) Claim(folder, clusterID string, fresh bool) error {
+	want := owner{version, folder, clusterID}
 	got, err := l.owner()
 	switch {
 	case fresh && errors.Is(err, raftboltdb.ErrKeyNotFound):

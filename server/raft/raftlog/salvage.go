@@ -27,8 +27,8 @@ type Remains struct {
 
 // Salvage reads the entries after the replica's last one, which index and term identify. Damage in earlier entries and in the hard
 // state loses nothing. It changes no file. A bad block counts as damage. It fails for any other error of a read, and for a newer log.
-func Salvage(dir, folder, group string, index, term uint64) (r Remains, err error) {
-	want := owner{version, folder, group}
+func Salvage(dir, folder, clusterID string, index, term uint64) (r Remains, err error) {
+	want := owner{version, folder, clusterID}
 	opt := segment.Options{Owner: want.String()}
 	if r.Damage, err = r.check(dir, want, index, &opt); err != nil {
 		return r, err
@@ -72,7 +72,7 @@ func (r *Remains) check(dir string, want owner, appliedIndex uint64, opt *segmen
 	}
 	defer l.bolt.Close() // it was only read
 	if got, err := l.owner(); err == nil && got.Version > version {
-		return nil, l.Claim(want.Folder, want.Group, false) // fails, and names the newer format
+		return nil, l.Claim(want.Folder, want.ClusterID, false) // fails, and names the newer format
 	} else if err != nil || got != want {
 		return fmt.Errorf("the owner in raft.db: %w", machine.ErrDamaged), nil
 	}
@@ -104,7 +104,7 @@ func splitDamage(err error) (damage, other error) {
 }
 
 // Owner returns the data folder and the cluster that the segments in a node's folder belong to, or "" if none of them says.
-func Owner(dir string) (folder, group string) {
-	folder, group, _ = strings.Cut(segment.Owner(filepath.Join(dir, datadir.LogFolder)), " ")
-	return folder, group
+func Owner(dir string) (folder, clusterID string) {
+	folder, clusterID, _ = strings.Cut(segment.Owner(filepath.Join(dir, datadir.LogFolder)), " ")
+	return folder, clusterID
 }

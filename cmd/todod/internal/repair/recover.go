@@ -148,7 +148,7 @@ type memberJSON struct {
 func folderJSONOf(folder *offline.Info) folderJSON {
 	report := folderJSON{
 		ID:        folder.ID,
-		Group:     folder.Group,
+		Group:     folder.ClusterID,
 		Phase:     folder.Phase,
 		Term:      max(folder.Term, folder.LastTerm),
 		LastTerm:  folder.LastTerm,
@@ -281,7 +281,7 @@ func (f *recoverFlags) createCluster(cmd *cobra.Command) error {
 			fmt.Fprintf(cmd.ErrOrStderr(), "%s was a cluster of one already, and keeps all its data\n", cli.Safe(folder.ID))
 		}
 		return f.printResult(cmd, recovered, "%s is a new cluster of one, %s: start it; the old files are in %s",
-			recovered.ID, recovered.Group, recovered.Aside)
+			recovered.ID, recovered.ClusterID, recovered.Aside)
 	}
 	steps := advice.Steps{
 		"Start the node here",
@@ -289,7 +289,7 @@ func (f *recoverFlags) createCluster(cmd *cobra.Command) error {
 		"Run 'todod recover --join TOKEN' on each other node, with --non-voter for the second of two machines",
 	}
 	return f.printResult(cmd, recovered, "%s is a new cluster of one, %s, and the old files are in %s. To bring the others back: "+steps.String(),
-		recovered.ID, recovered.Group, recovered.Aside)
+		recovered.ID, recovered.ClusterID, recovered.Aside)
 }
 
 // confirm shows the state of the folder and asks for confirmation.
@@ -351,7 +351,7 @@ func (f *recoverFlags) rejoin(cmd *cobra.Command) error {
 }
 
 func (f *recoverFlags) printResult(cmd *cobra.Command, done *offline.Recovered, format string, args ...any) error {
-	fact := map[string]string{"id": done.ID, "group": done.Group, "aside": done.Aside}
+	fact := map[string]string{"id": done.ID, "group": done.ClusterID, "aside": done.Aside}
 	return operator.PrintResult(cmd, &f.conn, fact, "%s", cli.Hintf(cmd, format, args...))
 }
 
@@ -368,7 +368,7 @@ func checkNoLeader(ctx context.Context, folder *offline.Info) error {
 			continue
 		}
 		probes.Go(func() {
-			if group, leader := askLeader(ctx, folder, m); group == folder.Group && leader != "" {
+			if group, leader := askLeader(ctx, folder, m); group == folder.ClusterID && leader != "" {
 				leaderIDs <- leader
 			}
 		})
@@ -403,7 +403,7 @@ func checkNoLeader(ctx context.Context, folder *offline.Info) error {
 func askLeader(ctx context.Context, s *offline.Info, m fsm.Member) (group, leader string) {
 	if !s.Format0() {
 		who, leader, _ := joining.Identify(ctx, m.Raft)
-		return who.Group, leader
+		return who.ClusterID, leader
 	}
 	c, err := api.NewClient([]string{m.HTTP}, api.Options{}) // its protocol between nodes is another
 	if err != nil {
@@ -425,10 +425,10 @@ func checkOtherCluster(ctx context.Context, folder *offline.Info, targets []stri
 		if identity, _, err = joining.Identify(ctx, addr); err != nil {
 			continue
 		}
-		switch identity.Group { // the ID of the target's cluster
+		switch identity.ClusterID { // the ID of the target's cluster
 		case "":
 			err = &cli.Error{Code: cli.Conflict, Err: fmt.Errorf("the node at %s belongs to no cluster yet", addr)}
-		case folder.Group:
+		case folder.ClusterID:
 			return &cli.Error{Code: cli.Conflict, Err: fmt.Errorf("%s is already in the same cluster as the node at %s: "+
 				"if 'todod status' there shows a leader, start this node as it is, and do what it says if it exits; "+
 				"otherwise see 'todod recover --help'", folder.ID, addr)}

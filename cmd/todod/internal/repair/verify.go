@@ -58,7 +58,7 @@ with the code that the node would exit with: 70 if its data diverged, 73 if the 
 			{"backup", operator.DescribeBackup(info)},
 			{"trash", cli.Count(info.Trash, "to-do", "to-dos") + ", " + cli.Count(info.Traces, "change", "changes") + " in histories"},
 			{"keys", keys},
-			{"cluster", fmt.Sprintf("%s, epoch %d", info.Group, info.Epoch)},
+			{"cluster", fmt.Sprintf("%s, epoch %d", info.ClusterID, info.Epoch)},
 			{"made", fmt.Sprintf("%s by %s, todod %s", time.UnixMilli(info.Made).UTC().Format(time.RFC3339), info.Node, info.Program)},
 			{"state", fmt.Sprintf("log entry %d, chain %s, set %s", info.Index, info.Chain, info.Set)},
 			{"sha256", info.Hash},
@@ -91,7 +91,7 @@ func verifyFolder(cmd *cobra.Command, conn *cli.Connection, data, id string) err
 	}
 	report := folderReport{
 		ID:      folder.ID,
-		Group:   folder.Group,
+		Group:   folder.ClusterID,
 		State:   folder.Phase,
 		Term:    folder.Term,
 		First:   folder.FirstIndex,

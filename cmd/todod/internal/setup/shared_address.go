@@ -99,7 +99,7 @@ func planKeepalived(ctx context.Context, etc, shared string, cluster *api.Cluste
 	case isOtherCopy(holder, ip, machineAddrs, cluster):
 		return nil, fmt.Errorf("node %s already shares %s, and this node is a copy from its cluster, as from a cloned card: run 'todod token' there and 'todod join' here",
 			cli.Safe(holder.Node), ip)
-	case used && holder.Group != cluster.Group && !sharesAlready:
+	case used && holder.ClusterID != cluster.Group && !sharesAlready:
 		return nil, fmt.Errorf("another device already uses %s: choose a free address that your router does not hand out", ip)
 	}
 	return k, nil
@@ -122,7 +122,7 @@ func checkFloating(ctx context.Context, in api.Setup, cluster *api.Cluster) erro
 // isOtherCopy reports whether the node at ip has this cluster's ID, but is neither this node nor one of its members. before are the
 // addresses of this machine before that node was asked.
 func isOtherCopy(who peer.Identity, ip netip.Addr, before []localAddr, cluster *api.Cluster) bool {
-	if who.Group == "" || who.Group != cluster.Group {
+	if who.ClusterID == "" || who.ClusterID != cluster.Group {
 		return false
 	}
 	if who.Node != cluster.ID {

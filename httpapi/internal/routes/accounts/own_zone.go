@@ -81,7 +81,7 @@ type moveStep struct {
 func (m *zoneMove) commitStep(req *web.Request, after string) (step moveStep, err error) {
 	ctx, cancel := req.TimeoutContext()
 	defer cancel()
-	res, err := server.Propose(ctx, req.Server.Node, server.Proposal{
+	res, err := server.WritePlanned(ctx, req.Server.Node, server.Planner{
 		Level:     server.Linearizable,
 		Principal: req.Principal,
 		Work: func(view *server.Reading) (todo.Command, server.WriteOptions, error) {

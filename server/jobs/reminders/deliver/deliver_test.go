@@ -152,7 +152,7 @@ func Test404LeavesAWebhookForChangesOn(t *testing.T) {
 	s, _ := mockTarget(t, 404)
 	hook := fsm.Target{ID: "a", Kind: Webhook, Address: s.URL, Secret: NewSecret(), Error: "it answered 404"}
 	c := newPusher(t)
-	c.apply(machine.Command{Type: fsm.TypeVersion, Version: 1, Payload: fsm.Version{Group: fsm.MaxVersion}.Encode()})
+	c.apply(machine.Command{Type: fsm.TypeVersion, Version: 1, Payload: fsm.Version{ClusterVersion: fsm.MaxVersion}.Encode()})
 	c.apply(hook.Command(fsm.Root))
 	for _, changes := range []bool{true, false} {
 		c.apply(fsm.ChooseChanges{Target: hook.ID, On: changes}.Command(fsm.Root))

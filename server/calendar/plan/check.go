@@ -1,7 +1,7 @@
-// Package propose prepares commands before they are proposed. It validates them and computes the next dates of
+// Package plan prepares commands before they are proposed. It validates them and computes the next dates of
 // repeating to-dos. That needs time zone data, which may differ between nodes, so the results are stored in the command
 // and Apply needs none.
-package propose
+package plan
 
 import (
 	"todod/fsm/todo"

@@ -1,4 +1,4 @@
-package propose
+package plan
 
 import "todod/fsm/todo"
 

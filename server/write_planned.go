@@ -10,29 +10,29 @@ import (
 	"todod/server/nodeerr"
 )
 
-// MaxTries is how many times Propose builds a command. Each conflict means that another writer has made progress.
+// MaxTries is how many times WritePlanned builds a command. Each conflict means that another writer has made progress.
 const MaxTries = 10
 
-// ReadWriter is the part of *Node that Propose needs.
+// ReadWriter is the part of *Node that WritePlanned needs.
 type ReadWriter interface {
 	Read(ctx context.Context, opt ReadOptions) (*Reading, error)
 	Write(ctx context.Context, cmd todo.Command, opt WriteOptions) (fsm.Result, error)
 }
 
-// Proposal is a command that depends on the stored state.
-type Proposal struct {
+// Planner builds a command that depends on the stored state.
+type Planner struct {
 	Level     Level                                              // of the first view that Work gets
 	Principal string                                             // the reader of that view
 	Work      func(*Reading) (todo.Command, WriteOptions, error) // builds the command; an empty command is not written
 	Again     func(*fsm.Result) bool                             // reports whether a concurrent change caused a refusal
 }
 
-// Propose builds a command from a view of the replica and writes it. If a concurrent change causes a refusal, it retries with a
+// WritePlanned builds a command from a view of the replica and writes it. If a concurrent change causes a refusal, it retries with a
 // linearizable view, up to MaxTries attempts. The context should have a deadline that bounds all attempts.
 //
 // What Work builds from a stale view is a guess, which only Apply may refuse. If Work fails there or builds nothing, or if the
-// replica does not know the principal, Propose starts again with a linearizable view.
-func Propose(ctx context.Context, n ReadWriter, p Proposal) (fsm.Result, error) {
+// replica does not know the principal, WritePlanned starts again with a linearizable view.
+func WritePlanned(ctx context.Context, n ReadWriter, p Planner) (fsm.Result, error) {
 	read := ReadOptions{Level: p.Level, Principal: p.Principal, Strict: true}
 	for try := 1; ; try++ {
 		cmd, opt, err := p.build(ctx, n, read)
@@ -49,7 +49,7 @@ func Propose(ctx context.Context, n ReadWriter, p Proposal) (fsm.Result, error) 
 
 // build reads the replica and calls p.Work, which gives the command for one attempt. A stale view may lack recent
 // writes. So if it yields no command, or does not know the principal, build tries a linearizable view.
-func (p *Proposal) build(ctx context.Context, n ReadWriter, read ReadOptions) (todo.Command, WriteOptions, error) {
+func (p *Planner) build(ctx context.Context, n ReadWriter, read ReadOptions) (todo.Command, WriteOptions, error) {
 	if read.Level == Stale {
 		view, err := n.Read(ctx, read)
 		if err == nil {
@@ -73,7 +73,7 @@ func (p *Proposal) build(ctx context.Context, n ReadWriter, read ReadOptions) (t
 }
 
 // work calls Work and closes the view.
-func (p *Proposal) work(r *Reading) (todo.Command, WriteOptions, error) {
+func (p *Planner) work(r *Reading) (todo.Command, WriteOptions, error) {
 	defer r.Close()
 	return p.Work(r)
 }
@@ -82,8 +82,8 @@ func (p *Proposal) work(r *Reading) (todo.Command, WriteOptions, error) {
 const leaderPause = 20 * time.Millisecond
 
 // waitsForLeader pauses and reports true if a failed read is to be tried again. A read gives up on an election sooner than a
-// write, and a proposal that asked for no leader must wait as long as its write would.
-func (p *Proposal) waitsForLeader(ctx context.Context, err error) bool {
+// write, and a planner that asked for no leader must wait as long as its write would.
+func (p *Planner) waitsForLeader(ctx context.Context, err error) bool {
 	if err == nil || p.Level != Stale || nodeerr.As(err).Kind != nodeerr.NoLeader {
 		return false
 	}

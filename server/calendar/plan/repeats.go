@@ -1,4 +1,4 @@
-package propose
+package plan
 
 import (
 	"cmp"
@@ -45,7 +45,7 @@ const maxDerived = 4 << 20
 //
 // Edits also stores the results of derive in Op.Derived, which needs version 2. derive may be nil.
 func Edits(c *todo.Command, view View, now time.Time, reader *time.Location, derive Derive) error {
-	return Plan(c, view, Options{Now: now, Reader: reader, Derive: derive})
+	return Add(c, view, Options{Now: now, Reader: reader, Derive: derive})
 }
 
 // Options are the arguments of Edits, and choose among its variants.
@@ -60,8 +60,8 @@ type Options struct {
 	KeepOwnX   bool // a new x leaves todod's own keys alone unless it names them: see withOwnKeys
 }
 
-// Plan is Edits with options.
-func Plan(c *todo.Command, view View, opt Options) error {
+// Add is Edits with options.
+func Add(c *todo.Command, view View, opt Options) error {
 	p := &planner{view: view, now: opt.Now, reader: opt.Reader, derive: opt.Derive}
 	p.movesSeries, p.pinsRepeats = opt.Series, opt.PinRepeats
 	p.keepsOwnX = opt.KeepOwnX

@@ -1,4 +1,4 @@
-package propose
+package plan
 
 import (
 	"testing"
@@ -6,7 +6,7 @@ import (
 	"todod/fsm/todo"
 )
 
-// plannedRule returns the repeat rule that Plan gives an edited to-do, before any completion advances it.
+// plannedRule returns the repeat rule that Add gives an edited to-do, before any completion advances it.
 func plannedRule(t *testing.T, stored todo.Entry, op todo.Op, options Options) (rule string) {
 	t.Helper()
 	options.Derive = func(_ string, _, after *todo.Entry, advanced bool) *todo.Entry {
@@ -16,7 +16,7 @@ func plannedRule(t *testing.T, stored todo.Entry, op todo.Op, options Options) (
 		return nil
 	}
 	command := todo.Command{Ops: []todo.Op{op}}
-	if err := Plan(&command, replica{stored}, options); err != nil {
+	if err := Add(&command, replica{stored}, options); err != nil {
 		t.Fatal(err)
 	}
 	return rule
