@@ -53,21 +53,12 @@ func (h *homeSim) share(ip string) {
 	}
 }
 
-// These values say whether keepalived asks a node for its priority. The configuration of release 0.2.0 does not.
-const (
-	asksForPriority = true
-	ignoresPriority = false
-)
-
 // runKeepalived calls the health checks of nodes once a second, as keepalived does.
-func (h *homeSim) runKeepalived(duration time.Duration, priority bool, ids ...string) {
+func (h *homeSim) runKeepalived(duration time.Duration, ids ...string) {
 	for range duration / time.Second {
 		time.Sleep(time.Second)
 		for _, id := range ids {
 			_ = h.node(id).ShouldServe(h.t.Context(), testSharedAddress)
-			if priority {
-				_ = h.node(id).ShouldBePreferred()
-			}
 		}
 	}
 }
@@ -87,7 +78,7 @@ func (h *homeSim) want(state SharedAddress) {
 func TestAlertsForTheSharedAddress(t *testing.T) {
 	withSharedAddress(t, func(h *homeSim) {
 		// keepalived runs, but its network device was renamed.
-		h.runKeepalived(12*time.Second, asksForPriority, "n1", "n2", "n3")
+		h.runKeepalived(12*time.Second, "n1", "n2", "n3")
 		h.want(SharedAddress{Problem: AddressDown})
 		h.wantAlertsWithin(0, "no machine holds the shared address")
 
@@ -120,13 +111,13 @@ func TestAlertsForTheSharedAddress(t *testing.T) {
 	})
 }
 
-// A node without a report, such as one of release 0.2.0, may be the holder while keepalived checks it.
+// A node without a report may be the holder while keepalived checks it.
 func TestUnknownHolderIsNoProblem(t *testing.T) {
 	withSharedAddress(t, func(h *homeSim) {
 		h.addrs.Delete("n3")
-		h.runKeepalived(12*time.Second, ignoresPriority, "n2", "n3")
-		h.want(SharedAddress{Outdated: []string{"n2"}})
-		h.runKeepalived(7*time.Second, asksForPriority, "n2")
+		h.runKeepalived(12*time.Second, "n2", "n3")
+		h.want(SharedAddress{})
+		h.runKeepalived(7*time.Second, "n2")
 		h.want(SharedAddress{Problem: AddressDown})
 	})
 }
@@ -139,10 +130,10 @@ func TestReadyNodeIsPreferred(t *testing.T) {
 		if err := h.node("n1").ShouldServe(h.t.Context(), testSharedAddress); err != nil {
 			h.t.Errorf("the isolated n1 does not serve: %v", err)
 		}
-		if h.node("n1").ShouldBePreferred() == nil {
+		if h.node("n1").Ready() == nil {
 			h.t.Error("the isolated n1 is preferred")
 		}
-		if err := h.node("n2").ShouldBePreferred(); err != nil {
+		if err := h.node("n2").Ready(); err != nil {
 			h.t.Errorf("the ready n2 is not preferred: %v", err)
 		}
 	})

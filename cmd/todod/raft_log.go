@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -41,7 +40,7 @@ the node knows them to be committed. Below them are each node's role, term and v
 
 It never prints what a command contains. The kind names operations on to-dos, and any other command is "other".
 
-A node that does not answer, or whose todod is too old, is marked. log fails only if no node answers.`,
+A node that does not answer, or refuses, is marked. log fails only if no node answers.`,
 		Example: "  todod log\n  todod log --server 127.0.0.1:5451,127.0.0.1:5452,127.0.0.1:5453\n  todod log --from 100 --output json",
 		Args:    cobra.NoArgs, ValidArgsFunction: cobra.NoFileCompletions,
 	}
@@ -96,19 +95,9 @@ func fetchLog(ctx context.Context, c *api.Client, server string, from uint64, li
 	}
 	log, err := node.RaftLog(ctx, from, limit)
 	if err != nil {
-		return nil, explainOldNode(err)
+		return nil, err
 	}
 	return &log, nil
-}
-
-var errOldNode = errors.New("the node's todod is too old for this command: upgrade it")
-
-// explainOldNode replaces the answer of a node that lacks a route.
-func explainOldNode(err error) error {
-	if errors.Is(err, api.CodeNotFound) {
-		return errOldNode
-	}
-	return err
 }
 
 // printLogs prints a table with a column for each node's log, and below it the errors of the nodes that sent none.
@@ -118,8 +107,6 @@ func printLogs(out io.Writer, logs []nodeLog, from uint64, limit int) error {
 		switch apiErr := api.AsError(l.err); {
 		case l.err == nil:
 			columns[i] = logtable.Column{Name: l.Log.ID, Log: l.Log}
-		case l.err == errOldNode:
-			columns[i] = logtable.Column{Name: l.Server, Note: "too old"}
 		case apiErr != nil && apiErr.Code != string(api.CodeUnreachable) && apiErr.Status != 0: // the node sent an HTTP error
 			columns[i] = logtable.Column{Name: l.Server, Note: "refuses"}
 		default:
@@ -158,7 +145,7 @@ While a member catches up from this log, snapshot changes nothing and exits with
 	cmd.RunE = operator.WithClient(&conn, conn.One, func(ctx context.Context, c *api.Client, cmd *cobra.Command, _ []string) error {
 		s, err := c.TakeSnapshot(ctx)
 		if err != nil {
-			return explainOldNode(err)
+			return err
 		}
 		if conn.JSON() {
 			return cli.PrintJSON(cmd.OutOrStdout(), s)

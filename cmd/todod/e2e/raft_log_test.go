@@ -147,7 +147,7 @@ func checkLogCommand(t *testing.T, lone, dead *node, uncommitted uint64) {
 	}
 
 	text := run("--from", fmt.Sprint(uncommitted), "--limit", "2")
-	for _, want := range []string{fmt.Sprintf(`(?m)^%d +t\d+\? +\. +\. +other$`, uncommitted), `(?m)^note +no answer +too old$`} {
+	for _, want := range []string{fmt.Sprintf(`(?m)^%d +t\d+\? +\. +\. +other$`, uncommitted), `(?m)^note +no answer +refuses$`} {
 		if !regexp.MustCompile(want).Match(text) {
 			t.Errorf("todod log lacks %s:\n%s", want, text)
 		}

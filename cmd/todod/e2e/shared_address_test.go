@@ -130,7 +130,7 @@ func TestE2ENewRouter_Slow(t *testing.T) {
 	m[0].await("todod status --check", "10.78.0.250 leads only to n1")
 }
 
-// Release 0.2.0 wrote a configuration with one check, which runs todod, and without preemption.
+// The check in the configuration of release 0.2.0 fails. The status names the step that replaces that file.
 func TestE2EOlderKeepalivedConfiguration_Slow(t *testing.T) {
 	need.Target(t, "slow-test")
 	need.Programs(t, "keepalived")
@@ -142,13 +142,13 @@ func TestE2EOlderKeepalivedConfiguration_Slow(t *testing.T) {
 	m[0].write("etc/todod/keepalived.conf", strings.Replace(string(old), "/usr/bin/todod", installed(t), 1))
 	must(t, os.Remove(filepath.Join(m[0].dir, "etc/todod/check-address")))
 	m[0].startKeepalived()
-	m[0].await("todod status --check", "Run 'sudo todod setup' again on n1")
+	m[0].awaitVerdict("keepalived does not run for n1: run 'sudo todod setup'")
 	m[0].stopKeepalived()
 	m[0].run("todod setup", "Start this command as root")
 	m[0].startKeepalived()
 	waitFor(t, "a status without advice", func() error {
 		out, err := m[0].try("todod status --check")
-		if err == nil && strings.Contains(out, "again on n1") {
+		if err == nil && strings.Contains(out, "does not run for n1") {
 			err = fmt.Errorf("it printed %s", out)
 		}
 		return err

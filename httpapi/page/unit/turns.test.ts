@@ -67,10 +67,9 @@ test("waiting changes of sections are shown on the current order", () => {
 });
 
 test("only a change of an older page sends the whole order", () => {
-  assert.deepEqual(listRequest(frozen, true, ""), ["POST", "/v1/lists/shop/sections", { name: "Frozen" }]);
-  assert.deepEqual(listRequest(up, true, "?at=T"), ["POST", "/v1/lists/shop/sections/Frozen/place?at=T", { before: "Fridge" }]);
-  assert.deepEqual(listRequest(frozen, false, ""), ["PATCH", "/v1/lists/shop", frozen.set]);
-  assert.deepEqual(listRequest({ ...frozen, listing: undefined }, true, ""), ["PATCH", "/v1/lists/shop", frozen.set]);
+  assert.deepEqual(listRequest(frozen, ""), ["POST", "/v1/lists/shop/sections", { name: "Frozen" }]);
+  assert.deepEqual(listRequest(up, "?at=T"), ["POST", "/v1/lists/shop/sections/Frozen/place?at=T", { before: "Fridge" }]);
+  assert.deepEqual(listRequest({ ...frozen, listing: undefined }, ""), ["PATCH", "/v1/lists/shop", frozen.set]);
 });
 
 const orders: [what: string, fields: Partial<Entry>, gone: string, want: string[]][] = [

@@ -295,22 +295,6 @@ func TestGoneBackupsAreReportedUntilTheyReturnOrAreDismissed(t *testing.T) {
 	})
 }
 
-func TestBackupsThatAnOlderReleaseRotatedAreNotGone(t *testing.T) {
-	withHost(t, func(m *host) {
-		m.addTodo()
-		m.letScheduleRun()
-		path := filepath.Join(m.data, noteFile)
-		before, err := os.ReadFile(path)
-		for range 3 {
-			m.passTime(day)
-		}
-		m.stop()
-		m.must(err, os.WriteFile(path, before, 0o600)) // an older release leaves the note as it is
-		m.restart()
-		m.want("after the second upgrade", backupState{files: 2, todosInLastGood: 1})
-	})
-}
-
 // The first off-site copy succeeds with a warning. The copy is not repeated, and the warning stays, also over a
 // restart, until a later copy has none.
 func TestWarningOfACopyIsNoFailure(t *testing.T) {

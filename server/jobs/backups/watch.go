@@ -131,7 +131,6 @@ func unchanged(path string, was os.FileInfo) bool {
 func (s *Schedule) readFolder(ctx context.Context) ([]ownFile, error) {
 	own, _, err := s.ownBackups()
 	own = slices.DeleteFunc(own, func(f ownFile) bool { return f.empty })
-	noneKnown := s.newestVerified.Load() == nil
 	good := s.newestGood(ctx, own)
 	s.newestVerified.Store(good)
 	if good != nil {
@@ -139,7 +138,7 @@ func (s *Schedule) readFolder(ctx context.Context) ([]ownFile, error) {
 	}
 	// Without a listing or a cluster ID, own is empty although the backups may still be there.
 	if err == nil && s.ClusterID() != "" {
-		if err := s.changeNote(func(n *note) { n.update(s.ClusterID(), s.Dir, own, noneKnown) }); err != nil {
+		if err := s.changeNote(func(n *note) { n.update(s.ClusterID(), s.Dir, own) }); err != nil {
 			s.Log.Warn("the backups were not noted", "err", err)
 		}
 	}
@@ -169,24 +168,17 @@ func (s *Schedule) newestGood(ctx context.Context, own []ownFile) *goodBackup {
 }
 
 // update records own, the backups now in the folder, in n.Files. If all earlier backups have disappeared at once, as
-// when a disk is not mounted, n.Gone keeps their names for an alert. noneKnown is true if the schedule had no good
-// backup before this scan, as after a start.
-func (n *note) update(cluster, dir string, own []ownFile, noneKnown bool) {
+// when a disk is not mounted, n.Gone keeps their names for an alert.
+func (n *note) update(cluster, dir string, own []ownFile) {
 	var files []notedFile
 	for _, f := range own {
 		files = append(files, notedFile{f.name(), f.made})
 	}
 	isPresent := func(f notedFile) bool { return slices.Contains(files, f) }
-	isNewerThanNoted := func(f notedFile) bool {
-		return !slices.ContainsFunc(n.Files, func(noted notedFile) bool { return noted.Made >= f.Made })
-	}
-	// A newer file that was never noted shows that an older release ran meanwhile. That release deletes old backups
-	// too, so the missing files do not count as gone.
-	rotatedByOlderRelease := noneKnown && slices.ContainsFunc(files, isNewerThanNoted)
 	switch {
 	case n.ClusterID != cluster || n.Dir != dir || slices.ContainsFunc(n.Gone, isPresent):
 		n.Gone = nil // the note was about another cluster or folder, or a missing backup has returned
-	case len(n.Gone) == 0 && !rotatedByOlderRelease && !slices.ContainsFunc(n.Files, isPresent): // all noted backups have disappeared
+	case len(n.Gone) == 0 && !slices.ContainsFunc(n.Files, isPresent): // all noted backups have disappeared
 		n.Gone = n.Files
 	}
 	n.ClusterID, n.Dir, n.Files = cluster, dir, files

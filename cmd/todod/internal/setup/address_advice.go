@@ -152,10 +152,6 @@ func sharedAdvice(c *api.Cluster) (lines []string) {
 		lines = []string{address.Shared + " is shared by " + strings.Join(address.Standbys, ", ") + "."}
 	}
 
-	if len(address.Outdated) > 0 { // these machines have an older configuration of keepalived
-		lines = append(lines, "Run 'sudo todod setup' again on "+strings.Join(address.Outdated, ", ")+
-			", so that a machine that is cut off gives up the address.")
-	}
 	for _, m := range c.Members {
 		if !isDown(m) && !slices.Contains(c.Address.Standbys, m.ID) {
 			lines = append(lines, "keepalived does not run for "+m.ID+": run 'sudo todod setup' on its machine.")

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"net/http"
 	"net/netip"
 	"os"
 	"os/exec"
@@ -15,8 +14,6 @@ import (
 	"strings"
 	"syscall"
 	"time"
-
-	"github.com/spf13/cobra"
 
 	"todod/cmd/internal/cli"
 	"todod/cmd/todod/internal/operator"
@@ -199,7 +196,7 @@ func shareAddress(ctx context.Context, c *api.Client, out io.Writer, plan *keepa
 	// stays.
 	_ = operator.PollUntil(ctx, "", func() (bool, error) {
 		now, err := c.Cluster(ctx)
-		return err == nil && now.Address != nil && sharedProblem(&now) == "" && !slices.Contains(now.Address.Outdated, now.ID), nil
+		return err == nil && now.Address != nil && sharedProblem(&now) == "", nil
 	})
 	return nil
 }
@@ -212,25 +209,4 @@ func parseLoopback(text string) (netip.AddrPort, error) {
 			text, cli.DefaultServer)
 	}
 	return addr, nil
-}
-
-// CheckAddressCommand is the check in the keepalived configurations of release 0.2.0.
-func CheckAddressCommand() *cobra.Command {
-	return &cobra.Command{
-		Use: "check-address ADDR IP", Short: "exit with 0 if the local node at ADDR should hold the shared address IP",
-		Example: "  todod check-address 127.0.0.1:5454 192.168.1.250",
-		Hidden:  true, Args: cobra.ExactArgs(2),
-		RunE: func(_ *cobra.Command, args []string) error {
-			client := http.Client{Timeout: 900 * time.Millisecond, Transport: &http.Transport{}} // keepalived waits for a second
-			resp, err := client.Get("http://" + args[0] + "/readyz?for=" + args[1])
-			if err != nil {
-				return err
-			}
-			defer resp.Body.Close()
-			if resp.StatusCode != http.StatusOK {
-				return errors.New("the node answered " + resp.Status)
-			}
-			return nil
-		},
-	}
 }

@@ -136,8 +136,7 @@ function queueAgain(c: Change, gone: Set<string>): void {
 
 /** withoutRefusedParent moves a typed subtask to the top level, if its parent was the reason for the refusal. */
 function withoutRefusedParent(c: Change): Change {
-  const isRefused = c.lists ? c.refusedParent : /parent|subtasks/.test(c.stuck ?? ""); // older pages kept only the node's sentence
-  return c.typed && isRefused ? { ...c, typed: { ...c.typed, parent: undefined } } : c;
+  return c.typed && c.refusedParent ? { ...c, typed: { ...c.typed, parent: undefined } } : c;
 }
 
 /** wouldReplaceBytes reports whether the text of a clash is for a value that has become binary or large. Its prompt then says so. */

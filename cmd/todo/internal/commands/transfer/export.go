@@ -3,10 +3,8 @@ package transfer
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
-	"net/http"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -109,11 +107,6 @@ Standard error says what the file leaves out.`,
 			err = cli.UsageError("--all writes only JSON and ZIP: name a .json or .zip file, or export one list as %s", name)
 		default:
 			download, err = c.ExportAll(ctx, opt)
-			err = explainOldNode(err)
-		}
-		// A node without ZIP exports refuses the parameter "format". It quotes the name if the parameter is unknown.
-		if e := api.AsError(err); e != nil && name == zipFormat && strings.Trim(e.Field, `"`) == "format" {
-			return errors.New("this node is too old for a ZIP: upgrade it, or export JSON with --attachments")
 		}
 		if err != nil {
 			return err
@@ -159,12 +152,4 @@ func saveExport(cmd *cobra.Command, file string, download *api.Download) error {
 	}
 	content := &exportProgress{download: download, stderr: stderr}
 	return cli.SaveFile(file, func(w io.Writer) error { return terminal.CopyText(w, content) })
-}
-
-// explainOldNode explains the answer of a node that lacks the routes for all lists.
-func explainOldNode(err error) error {
-	if e := api.AsError(err); e != nil && e.Status == http.StatusNotFound && e.Import == nil {
-		return errors.New("this node is too old for --all: upgrade it, or name a list")
-	}
-	return err
 }

@@ -171,16 +171,12 @@ func importFile(
 	report, _, err := send(ctx, list, flags.format, content, flags.ImportOptions)
 	cli.EndProgress(cmd.ErrOrStderr())
 
-	if e := api.AsError(err); e != nil && e.Field == `"overwrite"` { // an unknown parameter is quoted
-		return errors.New("this node is too old for --overwrite, and always overwrites: leave the flag out")
-	}
 	if e := api.AsError(err); e != nil && e.Import != nil { // the part that was imported can be undone too
 		report = *e.Import
 	}
 
 	step := journal.Step{List: report.List, Revs: report.Revs, What: "import " + file}
 	if flags.all {
-		err = explainOldNode(err)
 		for _, l := range slices.Backward(report.Lists) {
 			step.List = l.Name // ends as the first list of the report
 			step.Lists = append(step.Lists, l.Name)
