@@ -1,4 +1,3 @@
-import "./group_by.ts";
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Entry } from "../src/base/types.ts";

@@ -1,8 +1,9 @@
 package plan
 
 import (
-	"bytes"
 	"encoding/json"
+	"encoding/json/jsontext"
+	jsonv2 "encoding/json/v2"
 	"fmt"
 	"strings"
 
@@ -53,11 +54,8 @@ func mergeOwnKeys(stored, sent string) string {
 	case len(keys) == 0:
 		return ""
 	}
-	var text bytes.Buffer
-	encoder := json.NewEncoder(&text)
-	encoder.SetEscapeHTML(false)
-	_ = encoder.Encode(keys) // the values were JSON
-	return strings.TrimSpace(text.String())
+	text, _ := jsonv2.Marshal(keys, json.DefaultOptionsV1(), jsontext.EscapeForHTML(false)) // the values were JSON
+	return string(text)
 }
 
 // isOwnKey reports whether todod keeps postponements or calendar data under a key of x.
