@@ -99,9 +99,9 @@ func (a *actor) resolveList(listName string) (storedName string, right todo.Righ
 	}
 	name := listName
 	owner := a.personID()
-	if slash := strings.IndexByte(listName, '/'); slash >= 0 {
-		name = listName[slash+1:]
-		owner = a.rows.personNamed(listName[:slash])
+	if before, after, ok := strings.Cut(listName, "/"); ok {
+		name = after
+		owner = a.rows.personNamed(before)
 		if owner == "" {
 			return listName, todo.NoRight
 		}

@@ -68,8 +68,7 @@ func (s *sim) wantDiagnosis(id, text string) {
 
 // kindOf returns the kind of a node's error, or 0 for nil and for other errors.
 func kindOf(err error) nodeerr.Kind {
-	var e *nodeerr.Error
-	if errors.As(err, &e) {
+	if e, ok := errors.AsType[*nodeerr.Error](err); ok {
 		return e.Kind
 	}
 	return 0

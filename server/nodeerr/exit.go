@@ -61,8 +61,7 @@ func StorageCode(err error) int {
 
 // AsExit returns the *Exit in err's chain, or wraps err with ExitFailed.
 func AsExit(err error) *Exit {
-	var e *Exit
-	if errors.As(err, &e) {
+	if e, ok := errors.AsType[*Exit](err); ok {
 		return e
 	}
 	return &Exit{Code: ExitFailed, Reason: err.Error()}

@@ -83,12 +83,12 @@ func (d *day) updateEntries() {
 	if e.Done || e.Date <= "2025-01-01" {
 		d.t.Errorf("completed by PATCH: got %+v, want it open with a later date", e)
 	}
-	e = d.entry(d.c.PatchEntry(ctx, home, 2, api.EntryPatch{Date: ptr("2019-01-07")}, api.WriteOptions{}))
+	e = d.entry(d.c.PatchEntry(ctx, home, 2, api.EntryPatch{Date: new("2019-01-07")}, api.WriteOptions{}))
 	if e.Due != "2019-01-07T06:30:00+01:00" {
 		d.t.Errorf("the bins are due %s", e.Due)
 	}
 	done := true
-	e = d.entry(d.c.PatchEntry(ctx, home, 3, api.EntryPatch{Done: &done, RepeatFrom: ptr("done")}, api.WriteOptions{TZ: "Asia/Tokyo"}))
+	e = d.entry(d.c.PatchEntry(ctx, home, 3, api.EntryPatch{Done: &done, RepeatFrom: new("done")}, api.WriteOptions{TZ: "Asia/Tokyo"}))
 	if e.Done || e.Date <= "2025-01-01" {
 		d.t.Errorf("completed by the Go client: got %+v, want it open with a later date", e)
 	}

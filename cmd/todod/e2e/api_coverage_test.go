@@ -127,8 +127,8 @@ func (d *day) trashAndUndo() {
 	d.sendOK("POST", d.path("plan", "/trash/3/restore"), "")
 	d.wantTitles(plan, "Party", "Invite", "Cake")
 
-	d.entry(d.c.PatchEntry(ctx, plan, 2, api.EntryPatch{Title: ptr("Invite everybody")}, api.WriteOptions{}))
-	wrong := d.entry(d.c.PatchEntry(ctx, plan, 2, api.EntryPatch{Title: ptr("Invite nobody")}, api.WriteOptions{}))
+	d.entry(d.c.PatchEntry(ctx, plan, 2, api.EntryPatch{Title: new("Invite everybody")}, api.WriteOptions{}))
+	wrong := d.entry(d.c.PatchEntry(ctx, plan, 2, api.EntryPatch{Title: new("Invite nobody")}, api.WriteOptions{}))
 	_, _, err := d.c.Undo(ctx, wrong.Rev, api.WriteOptions{})
 	d.ok(err)
 	d.wantTitles(plan, "Party", "Invite everybody", "Cake")
@@ -296,7 +296,8 @@ func (d *day) wantSleepAdded(c api.Change) {
 	}
 }
 
-func ptr[T any](v T) *T { return &v }
+//go:fix inline
+func ptr[T any](v T) *T { return new(v) }
 
 // backupAndRestore takes a backup, deletes a list by mistake and restores the backup.
 func (d *day) backupAndRestore() {

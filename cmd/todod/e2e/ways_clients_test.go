@@ -180,7 +180,7 @@ func byAssistant(s *subject, change facts) {
 	if listed := found["entries"].([]any)[0].(facts); listed["date"] != read["date"] || listed["time"] != read["time"] {
 		s.t.Errorf("find_entries gives %v, and get_entry %v", listed, read)
 	}
-	for _, name := range strings.Fields("title date time repeat priority tags notes section assignee") {
+	for name := range strings.FieldsSeq("title date time repeat priority tags notes section assignee") {
 		arguments[name] = read[name]
 	}
 	if _, refusal := s.tool("patch_entry", with(arguments, change)); refusal != "" {

@@ -92,7 +92,7 @@ func compiledPackages(t *testing.T, set *token.FileSet) types.Importer {
 		t.Fatal(err)
 	}
 	exports := map[string]string{}
-	for _, line := range strings.Fields(string(out)) {
+	for line := range strings.FieldsSeq(string(out)) {
 		path, file, _ := strings.Cut(line, "=")
 		exports[path] = file
 	}

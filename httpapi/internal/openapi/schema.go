@@ -99,7 +99,9 @@ func (s *Schemas) Of(t reflect.Type) *Schema {
 }
 
 // Int returns a limit that is written even if it is 0.
-func Int(n int64) *int64 { return &n }
+//
+//go:fix inline
+func Int(n int64) *int64 { return new(n) }
 
 // Patch returns the schema of a JSON merge patch (RFC 7396) of a type, under its own name. All fields are optional,
 // and null removes those that the type can omit.

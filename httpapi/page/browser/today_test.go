@@ -3,6 +3,7 @@ package browser_test
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"os"
 	"strings"
 	"testing"
@@ -22,9 +23,7 @@ func addMany(t testing.TB, node *localnode.Node, list string, n int, fields map[
 		var commands []map[string]any
 		for i := from; i < min(n, from+1000); i++ {
 			c := map[string]any{"op": "add", "list": list, "title": fmt.Sprintf("To-do %05d", i)}
-			for name, value := range fields {
-				c[name] = value
-			}
+			maps.Copy(c, fields)
 			commands = append(commands, c)
 		}
 		call(t, node, "POST", "/v1/batch", map[string]any{"commands": commands})

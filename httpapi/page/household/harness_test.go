@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"os"
 	"os/exec"
@@ -203,9 +204,7 @@ func (s *story) closePage(p *person) {
 func (s *story) do(p *person, name string, args object) (now screen) {
 	s.t.Helper()
 	command := object{"do": name}
-	for key, value := range args {
-		command[key] = value
-	}
+	maps.Copy(command, args)
 	hung := time.AfterFunc(2*patience, func() { p.page.Process.Kill() })
 	defer hung.Stop()
 	err := json.NewEncoder(p.in).Encode(command)

@@ -231,7 +231,7 @@ func parsePhrases(text string, o Options) (reading, bool) {
 // set builds a set from space-separated words.
 func set(words string) map[string]bool {
 	m := map[string]bool{}
-	for _, w := range strings.Fields(words) {
+	for w := range strings.FieldsSeq(words) {
 		m[w] = true
 	}
 	return m

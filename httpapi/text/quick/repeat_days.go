@@ -166,7 +166,7 @@ func (r *reading) onPlaces(words []string) int {
 	var nths []int    // the positions that have no weekday yet
 	var days []string // BYDAY values, such as 2TU
 	end := 0          // after the last word that was used
-	for n := 0; n < len(words); n++ {
+	for n := range words {
 		word := words[n]
 		place, isPlace := positionWords[word] // "first" is 1, and "last" is -1
 		day, isDay := parseOrdinal(word)

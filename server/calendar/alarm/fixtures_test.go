@@ -41,7 +41,7 @@ func utcText(a todo.Alarm) string { return time.UnixMilli(a.At).UTC().Format(tim
 // The word "done" completes it, and "from-done" makes it repeat from its completion.
 func entry(text string) *todo.Entry {
 	e := &todo.Entry{More: &todo.More{}}
-	for _, word := range strings.Fields(text) {
+	for word := range strings.FieldsSeq(text) {
 		switch name, value, _ := strings.Cut(word, "="); {
 		case name == "remind":
 			e.More.Remind = strings.Split(value, ",")

@@ -64,8 +64,7 @@ func (r *testRegistry) lists() (names []string) {
 }
 
 func kindOf(err error) nodeerr.Kind {
-	var e *nodeerr.Error
-	if errors.As(err, &e) {
+	if e, ok := errors.AsType[*nodeerr.Error](err); ok {
 		return e.Kind
 	}
 	return 0

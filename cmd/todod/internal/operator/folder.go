@@ -36,8 +36,7 @@ func UseFolderSocketInHints(cmd *cobra.Command, data, id string) {
 
 // WithExitCode converts a nodeerr.Exit to a cli.Error with the same exit code.
 func WithExitCode(err error) error {
-	var exit *nodeerr.Exit
-	if errors.As(err, &exit) {
+	if exit, ok := errors.AsType[*nodeerr.Exit](err); ok {
 		return &cli.Error{Code: exit.Code, Err: exit}
 	}
 	return err

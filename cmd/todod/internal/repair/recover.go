@@ -437,8 +437,7 @@ func checkOtherCluster(ctx context.Context, folder *offline.Info, targets []stri
 		}
 	}
 
-	var conflict *cli.Error
-	if errors.As(err, &conflict) { // the last target answered, but has no cluster
+	if _, ok := errors.AsType[*cli.Error](err); ok { // the last target answered, but has no cluster
 		return err
 	}
 	return &cli.Error{

@@ -102,7 +102,7 @@ func (l *proxyLab) checkNewConnections(start proxyStarter) {
 	addr, stop := start(upstream().Listener.Addr().String(), upstream().Listener.Addr().String())
 	defer stop()
 
-	for _, method := range strings.Fields("GET GET GET POST POST POST PUT PUT PUT") {
+	for method := range strings.FieldsSeq("GET GET GET POST POST POST PUT PUT PUT") {
 		if status, _ := l.send("https://"+addr, proxiedRequest{method: method, path: "/v1/lists"}); status != http.StatusOK {
 			l.t.Errorf("%s: got %d", method, status)
 		}

@@ -180,8 +180,7 @@ func unreachable(err error) error {
 	if errors.Is(err, errPrivate) {
 		return &reminders.Failed{Reason: errPrivate.Error(), Final: true}
 	}
-	var inURL *url.Error
-	if errors.As(err, &inURL) {
+	if inURL, ok := errors.AsType[*url.Error](err); ok {
 		err = inURL.Err
 	}
 	if errors.Is(err, context.DeadlineExceeded) {

@@ -178,7 +178,7 @@ func TestErrorsOmitAddress(t *testing.T) {
 
 // Loopback, private and reserved addresses do not count as public, even when they are embedded in an IPv6 address.
 func TestPrivateAddresses(t *testing.T) {
-	for _, text := range strings.Fields(`
+	for text := range strings.FieldsSeq(`
 		127.0.0.1 ::1 ::ffff:127.0.0.1 10.1.2.3 172.16.0.1 192.168.1.1 169.254.169.254 100.64.0.1 0.0.0.0 0.1.2.3
 		224.0.0.1 255.255.255.255 fe80::1 fe80::1%eth0 fc00::1 :: ff02::1
 		64:ff9b::7f00:1 2002:7f00:1:: 2001:db8::1 198.18.0.1`) {
@@ -186,7 +186,7 @@ func TestPrivateAddresses(t *testing.T) {
 			t.Errorf("%s counts as public", text)
 		}
 	}
-	for _, text := range strings.Fields("1.1.1.1 8.8.8.8 2606:4700:4700::1111 ::ffff:8.8.8.8 172.32.0.1") {
+	for text := range strings.FieldsSeq("1.1.1.1 8.8.8.8 2606:4700:4700::1111 ::ffff:8.8.8.8 172.32.0.1") {
 		if !public(netip.MustParseAddr(text)) {
 			t.Errorf("%s counts as private", text)
 		}

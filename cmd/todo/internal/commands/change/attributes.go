@@ -24,7 +24,7 @@ var attributeAdvice = func() map[string]string {
 		"start":                "use --start DATE, or --clear start",
 		"entry modified":       "leave it out, because todod sets that time",
 	} {
-		for _, name := range strings.Fields(names) {
+		for name := range strings.FieldsSeq(names) {
 			byName[name] = advice
 		}
 	}
