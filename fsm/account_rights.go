@@ -99,9 +99,9 @@ func (a *actor) resolveList(listName string) (storedName string, right todo.Righ
 	}
 	name := listName
 	owner := a.personID()
-	if before, after, ok := strings.Cut(listName, "/"); ok {
-		name = after
-		owner = a.rows.personNamed(before)
+	if ownerName, ownName, ok := strings.Cut(listName, "/"); ok {
+		name = ownName
+		owner = a.rows.personNamed(ownerName)
 		if owner == "" {
 			return listName, todo.NoRight
 		}

@@ -190,8 +190,9 @@ func TestDivergedNodeIsFenced_Slow(t *testing.T) {
 			}
 
 			s.crash(wrong)
-			var why *nodeerr.Exit
-			if _, err := s.start(wrong, nil); !errors.As(err, &why) || why.Code != nodeerr.ExitFenced {
+			_, err := s.start(wrong, nil)
+			why, isExit := errors.AsType[*nodeerr.Exit](err)
+			if !isExit || why.Code != nodeerr.ExitFenced {
 				t.Errorf("the next start gave %v, want ExitFenced", err)
 			}
 

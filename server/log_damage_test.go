@@ -58,8 +58,8 @@ func wantRefused(t *testing.T, data string, code int, says string) {
 	if err == nil {
 		n.Close()
 	}
-	var e *nodeerr.Exit
-	if !errors.As(err, &e) || e.Code != code || !strings.Contains(e.Reason, says) || strings.Contains(e.Reason, data) {
+	e, isExit := errors.AsType[*nodeerr.Exit](err)
+	if !isExit || e.Code != code || !strings.Contains(e.Reason, says) || strings.Contains(e.Reason, data) {
 		t.Errorf("got %+v, want %d and %q", err, code, says)
 	}
 }
@@ -113,8 +113,9 @@ func TestDamagedAppliedEntryIsDetected(t *testing.T) {
 	}
 
 	wantRefused(t, data, nodeerr.ExitUnknownEntry, "log entry 3")
-	var why *nodeerr.Exit
-	if _, err := offline.Verify(data, "n1"); !errors.As(err, &why) || why.Code != nodeerr.ExitUnknownEntry {
+	_, err = offline.Verify(data, "n1")
+	why, isExit := errors.AsType[*nodeerr.Exit](err)
+	if !isExit || why.Code != nodeerr.ExitUnknownEntry {
 		t.Errorf("Verify gave %v, want ExitUnknownEntry", err)
 	}
 }

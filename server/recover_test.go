@@ -190,8 +190,8 @@ func TestRecoverRefusals(t *testing.T) {
 			c.prepare(dir)
 			before := tree(t, dir)
 			_, err := new(offline.Recovery).Do(data, best, nil)
-			var e *nodeerr.Exit
-			if !errors.As(err, &e) || e.Code != c.code ||
+			e, isExit := errors.AsType[*nodeerr.Exit](err)
+			if !isExit || e.Code != c.code ||
 				!strings.Contains(e.Reason, c.says) || strings.Contains(e.Reason, data) {
 				t.Errorf("%s: the recovery gave %v, want exit code %d and %q without the path", c.name, err, c.code, c.says)
 			}

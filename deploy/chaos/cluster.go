@@ -146,7 +146,8 @@ func (r *run) command(args ...string) (out string, code int) {
 	cmd := exec.CommandContext(ctx, r.bin, args...)
 	cmd.Env = append(os.Environ(), "TODOD_CREDENTIALS="+r.credentials())
 	b, err := cmd.CombinedOutput()
-	if exit := (*exec.ExitError)(nil); ctx.Err() != nil || err != nil && !errors.As(err, &exit) {
+	_, isExitError := errors.AsType[*exec.ExitError](err)
+	if ctx.Err() != nil || err != nil && !isExitError {
 		r.fatal("todod %s: %v", args[0], err)
 	}
 	return strings.TrimSpace(string(b)), cmd.ProcessState.ExitCode()

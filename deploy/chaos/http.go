@@ -100,8 +100,8 @@ func (w *httpClient) do(ctx context.Context, addr, method, path, body string, he
 
 // isDialError reports whether err is a dial error, which means that the request was never sent.
 func isDialError(err error) bool {
-	var op *net.OpError
-	return errors.As(err, &op) && op.Op == "dial"
+	op, isOpError := errors.AsType[*net.OpError](err)
+	return isOpError && op.Op == "dial"
 }
 
 func (a response) problem() (p api.Problem) {

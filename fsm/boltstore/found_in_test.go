@@ -10,8 +10,8 @@ import (
 func TestDamageNamesItsReader(t *testing.T) {
 	defer func() {
 		err := AsError(recover())
-		var found foundIn
-		if !errors.Is(err, ErrCorrupt) || !errors.As(err, &found) ||
+		found, isFoundIn := errors.AsType[foundIn](err)
+		if !errors.Is(err, ErrCorrupt) || !isFoundIn ||
 			!strings.HasPrefix(found.FoundIn(), "fsm/boltstore.mustUnseal < ") {
 			t.Errorf("%v, found in %q", err, found.FoundIn())
 		}

@@ -26,9 +26,9 @@ func (s *Store) Stream(tx *bolt.Tx) io.ReadCloser {
 		}
 		tx.Rollback()
 		stopWatching()
-		var errno syscall.Errno
+		_, isErrno := errors.AsType[syscall.Errno](err)
 		// An errno means a disk failure, unless memory or file descriptors ran out. Other errors come from the reader.
-		if errors.As(err, &errno) && !Exhausted(err) {
+		if isErrno && !Exhausted(err) {
 			err = s.Fail(fmt.Errorf("send the replica: %w: %w", err, ErrStorage))
 		}
 		pipeWriter.CloseWithError(err)

@@ -53,8 +53,8 @@ func TestBadImportIsNotRetried(t *testing.T) {
 		io.WriteString(w, `{"code":"invalid","outcome":"applied","detail":"line 7: no","import":{"added":5,"lines":[]}}`)
 	})
 	_, _, err := client(t, Options{}, addr, addr).Import(t.Context(), "bob", "json", strings.NewReader(""), ImportOptions{})
-	e := (*Error)(nil)
-	if !errors.As(err, &e) || e.Import == nil || e.Import.Added != 5 || e.Outcome != Applied || calls != 1 {
+	e, ok := errors.AsType[*Error](err)
+	if !ok || e.Import == nil || e.Import.Added != 5 || e.Outcome != Applied || calls != 1 {
 		t.Errorf("%v after %d calls", err, calls)
 	}
 }

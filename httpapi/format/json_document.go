@@ -43,8 +43,7 @@ func (in *input) document() (value, error) {
 	if err := in.src.Check(1, raw); err != nil {
 		return value{}, faultOf(err)
 	}
-	var syntax *json.SyntaxError
-	if !json.Valid(raw) && errors.As(json.Unmarshal(raw, new(any)), &syntax) { // only Unmarshal tells the position
+	if syntax := syntaxError(raw); syntax != nil {
 		return value{}, fatalFault(1+bytes.Count(raw[:syntax.Offset], []byte{'\n'}), "must be JSON: %s", syntax)
 	}
 	if bytes.Count(raw, []byte{'{'}) > maxObjects {
@@ -279,4 +278,14 @@ func plainText(source string) string {
 		}
 	}
 	return b.String()
+}
+
+// syntaxError returns the first fault in a JSON text, or nil.
+func syntaxError(raw []byte) *json.SyntaxError {
+	if json.Valid(raw) {
+		return nil
+	}
+	err := json.Unmarshal(raw, new(any)) // only Unmarshal tells the position
+	syntax, _ := errors.AsType[*json.SyntaxError](err)
+	return syntax
 }

@@ -226,7 +226,7 @@ func withUser(err error) error {
 
 // withoutPath returns the error without the path of a file.
 func withoutPath(err error) error {
-	if file := (*fs.PathError)(nil); errors.As(err, &file) {
+	if file, ok := errors.AsType[*fs.PathError](err); ok {
 		return file.Err
 	}
 	return err

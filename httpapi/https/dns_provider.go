@@ -120,11 +120,11 @@ func (s *solver) changeTXT(ctx context.Context, verb, value string) error {
 // The providers' refusals can be told apart only by their texts.
 func (s *solver) explain(err error) error {
 	provider := map[string]string{server.DuckDNS: "DuckDNS", server.Cloudflare: "Cloudflare"}[s.Provider]
-	var networkErr *url.Error
+	networkErr, isNetworkError := errors.AsType[*url.Error](err)
 	switch {
 	case err == nil:
 		return nil
-	case errors.As(err, &networkErr):
+	case isNetworkError:
 		return providerError(provider + " does not answer (" + s.quote(networkErr.Err.Error()) +
 			"): check this machine's internet connection, and run setup again")
 	case strings.Contains(err.Error(), "{Code:9003 "): // Cloudflare's code for an address that it cannot proxy

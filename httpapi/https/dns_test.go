@@ -59,7 +59,8 @@ func TestProvidersPointTheName(t *testing.T) {
 func wantSentence(t *testing.T, err error, says, token string) {
 	t.Helper()
 	text := fmt.Sprintf("%+v", err)
-	if !errors.As(err, new(providerError)) || !strings.Contains(text, says) || strings.Contains(text, "\n") || len(text) > 300 ||
+	_, isProviderError := errors.AsType[providerError](err)
+	if !isProviderError || !strings.Contains(text, says) || strings.Contains(text, "\n") || len(text) > 300 ||
 		strings.Contains(text, token) || strings.Contains(text, url.QueryEscape(token)) {
 		t.Errorf("got %q, want a short line with %q and without the token", text, says)
 	}

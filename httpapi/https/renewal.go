@@ -44,10 +44,12 @@ type schedule struct {
 // an error of the DNS provider, which comes after the order was opened.
 func (s *schedule) recordOrder(err error) {
 	s.Error = failureReason(err)
+	_, isRefusal := errors.AsType[acme.Problem](err)
+	_, isProviderError := errors.AsType[providerError](err)
 	switch {
 	case err == nil:
 		*s = schedule{Asked: time.Now()}
-	case errors.As(err, new(acme.Problem)) || errors.As(err, new(providerError)):
+	case isRefusal || isProviderError:
 		s.Pause = min(max(retryFactor*s.Pause, minRetry), maxRetry)
 		s.Next = time.Now().Add(s.Pause)
 	}
@@ -189,20 +191,20 @@ func (s nonInteractiveIssuer) PreCheck(ctx context.Context, names []string, _ bo
 
 // failureReason describes why an order or another request to the ACME server failed. It returns "" for a nil error.
 func failureReason(err error) string {
-	var refused acme.Problem
-	var networkErr *url.Error
-	var provider providerError
+	provider, isProviderError := errors.AsType[providerError](err)
+	refused, isRefusal := errors.AsType[acme.Problem](err)
+	networkErr, isNetworkError := errors.AsType[*url.Error](err)
 	switch {
 	case err == nil:
 		return ""
-	case errors.As(err, &provider):
+	case isProviderError:
 		return string(provider)
-	case errors.As(err, &refused) && strings.Contains(refused.Detail, "TXT"):
+	case isRefusal && strings.Contains(refused.Detail, "TXT"):
 		return "the ACME server did not find the DNS record, so give the provider more time with 'sudo todod setup --dns-wait DURATION': " +
 			refused.Detail
-	case errors.As(err, &refused):
+	case isRefusal:
 		return "the ACME server refused it: " + refused.Detail
-	case errors.As(err, &networkErr):
+	case isNetworkError:
 		return "the ACME server does not answer: " + networkErr.Err.Error()
 	}
 	return err.Error()

@@ -82,8 +82,8 @@ func (o *orders) revokeExposed(ctx context.Context) {
 		o.lastAttempt[key] = time.Now()
 
 		err := o.revoke(ctx, value)
-		var refused acme.Problem
-		alreadyRevoked := errors.As(err, &refused) && refused.Type == acme.ProblemTypeAlreadyRevoked
+		refused, isRefusal := errors.AsType[acme.Problem](err)
+		alreadyRevoked := isRefusal && refused.Type == acme.ProblemTypeAlreadyRevoked
 		isClientError := refused.Status/100 == 4
 		switch {
 		case err == nil || alreadyRevoked:

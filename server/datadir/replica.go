@@ -34,8 +34,8 @@ func ReplicaExit(err error) *nodeerr.Exit {
 // TooNew returns the exit of a node whose cluster uses a version that this program cannot read, and nil for any other
 // error. The folder is unchanged: a newer program can continue with it.
 func TooNew(err error) *nodeerr.Exit {
-	var newer *machine.TooNew
-	if !errors.As(err, &newer) {
+	newer, isTooNew := errors.AsType[*machine.TooNew](err)
+	if !isTooNew {
 		return nil
 	}
 	return nodeerr.Exitf(nodeerr.ExitFolderRefused, "%v: run a newer todod on this folder", newer)

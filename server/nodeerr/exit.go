@@ -69,12 +69,12 @@ func AsExit(err error) *Exit {
 
 // Cause returns a file or network error without the operation and the path or address, which the caller names.
 func Cause(err error) error {
-	var file *os.PathError
-	var network *net.OpError
+	file, isPathError := errors.AsType[*os.PathError](err)
+	network, isOpError := errors.AsType[*net.OpError](err)
 	switch {
-	case errors.As(err, &file):
+	case isPathError:
 		return file.Err
-	case errors.As(err, &network):
+	case isOpError:
 		return network.Err
 	}
 	return err

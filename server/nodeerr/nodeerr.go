@@ -96,9 +96,9 @@ func NodeStopping() *Error {
 
 // As returns the *Error in err's chain. It wraps any other error as Timeout or Internal, with an unknown outcome.
 func As(err error) *Error {
-	var e *Error
+	e, ok := errors.AsType[*Error](err)
 	switch {
-	case errors.As(err, &e):
+	case ok:
 		return e
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
 		return New(Timeout, Unknown, "the request did not finish in time")

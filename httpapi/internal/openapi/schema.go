@@ -80,7 +80,7 @@ func (s *Schemas) Of(t reflect.Type) *Schema {
 	case reflect.String:
 		return &Schema{Type: Types{"string"}}
 	case reflect.Uint, reflect.Uint8, reflect.Uint16, reflect.Uint32, reflect.Uint64:
-		return &Schema{Type: Types{"integer"}, Format: "int64", Minimum: Int(0)} // OpenAPI has no unsigned format
+		return &Schema{Type: Types{"integer"}, Format: "int64", Minimum: new(int64(0))} // OpenAPI has no unsigned format
 	case reflect.Int, reflect.Int8, reflect.Int16, reflect.Int32, reflect.Int64:
 		return &Schema{Type: Types{"integer"}, Format: "int64"}
 	case reflect.Float32, reflect.Float64:
@@ -97,11 +97,6 @@ func (s *Schemas) Of(t reflect.Type) *Schema {
 	}
 	return &Schema{} // an interface can be anything
 }
-
-// Int returns a limit that is written even if it is 0.
-//
-//go:fix inline
-func Int(n int64) *int64 { return new(n) }
 
 // Patch returns the schema of a JSON merge patch (RFC 7396) of a type, under its own name. All fields are optional,
 // and null removes those that the type can omit.

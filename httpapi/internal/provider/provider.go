@@ -179,10 +179,11 @@ var errorCode = regexp.MustCompile(`^[a-z_]{1,40}$`)
 // repeat the client secret.
 func (p *Provider) exchangeError(err error) error {
 	refused, isRefusal := errors.AsType[*oauth2.RetrieveError](err)
+	_, isNetworkError := errors.AsType[*url.Error](err)
 	switch {
 	case err == nil:
 		return nil
-	case errors.As(err, new(*url.Error)):
+	case isNetworkError:
 		return ErrUnreachable
 	case !isRefusal:
 		return errors.New("the provider's token endpoint sent no valid answer")

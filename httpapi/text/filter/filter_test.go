@@ -216,8 +216,8 @@ func TestErrorsPointAtTheColumn(t *testing.T) {
 			}
 			continue
 		}
-		var wrong *Error
-		if !errors.As(err, &wrong) {
+		wrong, ok := errors.AsType[*Error](err)
+		if !ok {
 			t.Errorf("Parse(%.60q) gave %v, want an error with a column", try.filter, err)
 			continue
 		}

@@ -302,8 +302,8 @@ func FuzzParse(f *testing.F) {
 		// The text is a whole filter.
 		e, err := Parse(text)
 		if err != nil {
-			var wrong *Error
-			pointsIntoText := errors.As(err, &wrong) && wrong.Column >= 1 && wrong.Column <= utf8.RuneCountInString(text)+1
+			wrong, ok := errors.AsType[*Error](err)
+			pointsIntoText := ok && wrong.Column >= 1 && wrong.Column <= utf8.RuneCountInString(text)+1
 			if !pointsIntoText || !utf8.ValidString(err.Error()) || strings.ContainsFunc(wrong.Reason, unprintable) {
 				t.Fatalf("Parse(%q) gave %+v, want a column within the text and a printable reason", text, err)
 			}

@@ -57,8 +57,8 @@ func wantRefused(t *testing.T, row todo.Field, m *todo.More, what string) {
 	t.Helper()
 	patch := todo.Op{Kind: todo.Patch, List: "bob", ID: 1, Fields: todo.Fields{Set: row.Set, More: m}}
 	err := Check(&todo.Command{Ops: []todo.Op{patch}})
-	var invalid *todo.Invalid
-	if !errors.As(err, &invalid) || invalid.Field != row.Name {
+	invalid, isInvalid := errors.AsType[*todo.Invalid](err)
+	if !isInvalid || invalid.Field != row.Name {
 		t.Errorf("%s takes %s: give it a limit in fsm/todo/limits.go, and check it in More.check (got %.100v)",
 			row.Name, what, err)
 	}

@@ -204,8 +204,9 @@ func (s *Info) addMembers(members []fsm.Member) {
 
 // logExit returns why a survivor's log cannot be used, and what to use instead.
 func logExit(err error) error {
+	_, isExit := errors.AsType[*nodeerr.Exit](err)
 	switch {
-	case errors.As(err, new(*nodeerr.Exit)):
+	case isExit:
 		return err
 	case errors.Is(err, machine.ErrUnknown):
 		return nodeerr.Exitf(nodeerr.ExitUnknownEntry, "the log has an entry of a newer todod: use that version (%v)", nodeerr.Cause(err))

@@ -159,8 +159,8 @@ func (r *Recovery) prepareNewCluster() error {
 func (r *Recovery) writeFiles(info *Info, address raft.ServerAddress, clusterID string) (err error) {
 	stagingDir := filepath.Join(r.node.Dir, datadir.RecoverDir)
 	defer func() {
-		var exit *nodeerr.Exit
-		if err != nil && !errors.As(err, &exit) {
+		_, isExit := errors.AsType[*nodeerr.Exit](err)
+		if err != nil && !isExit {
 			err = nodeerr.Exitf(nodeerr.StorageCode(err), "the new files cannot be written, and nothing was changed: %v",
 				nodeerr.Cause(err))
 		}

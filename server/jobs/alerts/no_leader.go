@@ -97,8 +97,8 @@ func (a *Alerter) sendWithoutLeader(alert fsm.Alert) (stop func()) {
 				}
 
 				a.cfg.Log.Warn("an alert was not delivered", "kind", target.Kind, "target", target.ID, "err", err)
-				failed := &reminders.Failed{}
-				if errors.As(err, &failed) && (failed.Final || failed.Gone) { // a retry cannot succeed
+				failed, isFailed := errors.AsType[*reminders.Failed](err)
+				if isFailed && (failed.Final || failed.Gone) { // a retry cannot succeed
 					return
 				}
 				tick.Wait(ctx, max(pause, failed.After))

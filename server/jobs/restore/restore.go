@@ -55,7 +55,9 @@ func (s *Staging) Receive(from io.Reader, size int64) (fsm.BackupInfo, error) {
 		return info, nil
 	}
 
-	var errno syscall.Errno
+	_, isErrno := errors.AsType[syscall.Errno](err)
+	_, isPathError := errors.AsType[*os.PathError](err)
+	_, isNodeError := errors.AsType[*nodeerr.Error](err)
 	switch {
 	case errors.Is(err, fsm.ErrNotBackup), errors.Is(err, machine.ErrDamaged):
 		err = nodeerr.Refuse(nodeerr.Invalid, "%v: nothing was changed", err)
@@ -65,9 +67,9 @@ func (s *Staging) Receive(from io.Reader, size int64) (fsm.BackupInfo, error) {
 		err = nodeerr.Refuse(nodeerr.DiskFull,
 			"the disk does not have enough free space: a restore needs %d times the size of the backup on each node",
 			restoreRoom)
-	case errors.As(err, &errno) && errors.As(err, new(*os.PathError)): // a local file failed
+	case isErrno && isPathError: // a local file failed
 		err = nodeerr.Refuse(nodeerr.Internal, "the backup could not be written: %v", nodeerr.Cause(err))
-	case !errors.As(err, new(*nodeerr.Error)): // any other plain error counts as a broken upload
+	case !isNodeError: // any other plain error counts as a broken upload
 		err = nodeerr.Refuse(nodeerr.Invalid, "the backup is incomplete: nothing was changed")
 	}
 	return info, err

@@ -49,8 +49,8 @@ func FuzzAnswers(f *testing.F) {
 			return
 		}
 		answers, err := decodeAnswers(b, n)
-		var failed *nodeerr.Error
-		unknownOutcome := errors.As(err, &failed) && failed.Outcome == nodeerr.Unknown
+		failed, isNodeError := errors.AsType[*nodeerr.Error](err)
+		unknownOutcome := isNodeError && failed.Outcome == nodeerr.Unknown
 		switch {
 		case err != nil && !unknownOutcome:
 			t.Errorf("unreadable answers gave %v, want an unknown outcome", err)

@@ -354,8 +354,8 @@ func (h *peerHealth) onPong(p *peerState, reply pong, identity peer.Identity, ro
 // onSilence handles an unanswered ping. A node has exited if its address refuses connections or another node answers
 // there. In any other case it may just be slow.
 func (h *peerHealth) onSilence(p *peerState, err error) {
-	var refusal *peer.Refused
-	otherNodeAnswers := errors.As(err, &refusal) && refusal.Reason == peer.Node
+	refusal, isRefusal := errors.AsType[*peer.Refused](err)
+	otherNodeAnswers := isRefusal && refusal.Reason == peer.Node
 	exited := errors.Is(err, syscall.ECONNREFUSED) || otherNodeAnswers
 
 	h.mu.Lock()

@@ -54,8 +54,8 @@ func (w *write) run(ctx context.Context) (fsm.Result, error) {
 
 		res, err := withSessionError(w.try(ctx))
 		w.g.session.done(session, number)
-		var closed *sessionError
-		if !errors.As(err, &closed) {
+		closed, isSessionError := errors.AsType[*sessionError](err)
+		if !isSessionError {
 			return res, w.withOutcome(err)
 		}
 

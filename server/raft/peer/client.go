@@ -36,8 +36,8 @@ func (e unsent) Unwrap() error { return e.error }
 
 // Sent reports whether a failed call may have arrived.
 func Sent(err error) bool {
-	var u unsent
-	return !errors.As(err, &u)
+	_, isUnsent := errors.AsType[unsent](err)
+	return !isUnsent
 }
 
 // ErrBroken is returned when the connection ends while a call waits for its reply.

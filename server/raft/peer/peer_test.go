@@ -52,9 +52,9 @@ func TestHandshake(t *testing.T) {
 				return
 			}
 
+			refused, isRefusal := errors.AsType[*Refused](err)
 			// A refused call was not sent. The caller's Refused callback gets the refusal too.
-			var refused *Refused
-			if !errors.As(err, &refused) || refused.Reason != c.reason || refused.Detail == "" || Sent(err) {
+			if !isRefusal || refused.Reason != c.reason || refused.Detail == "" || Sent(err) {
 				t.Fatalf("got %+v, sent %v, want an unsent call with the refusal %v", err, Sent(err), c.reason)
 			}
 			if c.caller.ClusterID != c.called.ClusterID { // but not if the refusal comes from outside the caller's cluster
@@ -123,8 +123,7 @@ func TestHandshakeAnswers(t *testing.T) {
 			a := openPort(t, named("a"), nil)
 			a.Learn("b", Logged, l.Addr().String())
 			_, err = a.Client("b").Call(t.Context(), 1, nil)
-			var refused *Refused
-			isRefusal := errors.As(err, &refused)
+			refused, isRefusal := errors.AsType[*Refused](err)
 			wrongReason := isRefusal && refused.Reason != c.reason
 			if err == nil || isRefusal != (c.reason != 0) || wrongReason {
 				t.Errorf("the call gave %v, want an error with the refusal %v", err, c.reason)

@@ -66,8 +66,9 @@ func TestRemovedDuringTheHandshake(t *testing.T) {
 		}
 	})
 	a.Learn("b", Logged, b.cfg.Self().Addr)
-	var refused *Refused
-	if _, err := a.RaftLayer().Dial("b", time.Minute); !errors.As(err, &refused) || refused.Reason != Removed {
+	_, err := a.RaftLayer().Dial("b", time.Minute)
+	refused, isRefusal := errors.AsType[*Refused](err)
+	if !isRefusal || refused.Reason != Removed {
 		t.Errorf("dialling gave %v, want the refusal Removed", err)
 	}
 }

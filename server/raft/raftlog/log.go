@@ -376,8 +376,9 @@ func catchBoltPanic(f func() error) (err error) {
 // harmless reports whether an error is unrelated to the disk: the entry or value does not exist, the log is closed, or there is
 // no file descriptor for the next segment.
 func harmless(err error) bool {
+	_, isNoSegment := errors.AsType[noSegment](err)
 	return err == nil || errors.Is(err, raft.ErrLogNotFound) || errors.Is(err, raftboltdb.ErrKeyNotFound) ||
-		errors.As(err, new(noSegment)) || errors.Is(err, berrors.ErrDatabaseNotOpen) || errors.Is(err, fs.ErrClosed)
+		isNoSegment || errors.Is(err, berrors.ErrDatabaseNotOpen) || errors.Is(err, fs.ErrClosed)
 }
 
 // Tail calls visit for each entry after the replica's last entry, which index and term identify. It stops at an entry of an older

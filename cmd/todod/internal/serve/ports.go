@@ -157,14 +157,14 @@ func listen(flag, addr string) (net.Listener, error) {
 	if err == nil {
 		return l, nil
 	}
-	var errno syscall.Errno
-	var dnsErr *net.DNSError
+	_, isDNSError := errors.AsType[*net.DNSError](err)
+	errno, isErrno := errors.AsType[syscall.Errno](err)
 	switch {
 	case errors.Is(err, syscall.EADDRINUSE):
 		return nil, errors.New(flag + " " + addr + " is in use by another process: stop it, or give another address")
-	case errors.As(err, &dnsErr):
+	case isDNSError:
 		return nil, errors.New(flag + " " + addr + " has a host name that cannot be resolved: give another address")
-	case errors.As(err, &errno):
+	case isErrno:
 		return nil, errors.New(flag + " " + addr + " cannot be listened on: " + errno.Error())
 	}
 	return nil, err

@@ -83,7 +83,7 @@ var Words = openapi.Words{
 		Description: "The lifetime of a value in seconds, as it was put. Any other put or patch removes it.",
 	},
 	"Command.ttl": {
-		Type: web.Number, Minimum: openapi.Int(1), Maximum: openapi.Int(todo.MaxTTL),
+		Type: web.Number, Minimum: new(int64(1)), Maximum: new(int64(todo.MaxTTL)),
 		Description: "With value: its lifetime in seconds, as in putValue.",
 	},
 	"Command.value": {
@@ -105,7 +105,7 @@ var getValueWords = openapi.Words{
 	"key": todos.KeyParamWords["key"],
 	"rev": {
 		Description: "The rev of an event of this key, to get the value that the key had then. It works while the event is kept.",
-		Minimum:     openapi.Int(1), Examples: []any{42},
+		Minimum:     new(int64(1)), Examples: []any{42},
 	},
 }
 

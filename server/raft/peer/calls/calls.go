@@ -82,9 +82,9 @@ func Do(ctx context.Context, to *peer.Client, kind uint8, req, into any) error {
 
 // Outcome returns the outcome of a write whose call failed.
 func Outcome(err error) *nodeerr.Error {
-	var refused *peer.Refused
+	refused, isRefusal := errors.AsType[*peer.Refused](err)
 	switch {
-	case errors.As(err, &refused):
+	case isRefusal:
 		return nodeerr.Refuse(nodeerr.NoLeader, "the leader refused this node: %s", refused.Detail)
 	case !peer.Sent(err):
 		return nodeerr.Refuse(nodeerr.NoLeader, "the leader cannot be reached: try again")

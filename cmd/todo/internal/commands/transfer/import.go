@@ -123,7 +123,7 @@ func (f *importFlags) readEncoding(cmd *cobra.Command) (err error) {
 		return nil
 	}
 	f.charset, err = format.ParseEncoding(f.Encoding)
-	if invalid := (*todo.Invalid)(nil); errors.As(err, &invalid) {
+	if invalid, ok := errors.AsType[*todo.Invalid](err); ok {
 		return cli.UsageError("--encoding %s", invalid.Reason)
 	}
 	return err
@@ -216,11 +216,11 @@ func (f *importFlags) detectFormat(cmd *cobra.Command, from io.ReadSeeker) (stri
 	}
 
 	_, err = format.Detect(head, f.charset)
-	var plain *format.PlainText
+	plain, isPlainText := errors.AsType[*format.PlainText](err)
 	switch {
 	case err == nil:
 		return "", nil
-	case !errors.As(err, &plain):
+	case !isPlainText:
 		return "", cli.UsageError("%w", err)
 	// The file is plain text. A script cannot be asked, so it must name the format.
 	case !f.yes && !terminal.Interactive(cmd) && plain.HasBoxes:
