@@ -158,15 +158,13 @@ func TestGestures(t *testing.T) {
 		b.touchMiddle(`.bar a[href="/"]`)
 		b.wait(`document.querySelectorAll("li.row").length === 42`)
 		b.eval(`document.querySelector(".rows").addEventListener("scrollend", () => (window.scrolled = true))`)
+		b.shared.touchLead = 0 // Chromium stops a scroll at moves whose times lie in the future
+		b.fingerDown(200, 600)
+		b.slide(200, 600, 0, -400)
 		const top = `document.querySelector(".rows").scrollTop`
-		for range 2 { // a busy Chromium sometimes applies only the first half of a gesture
-			b.eval(`(window.scrolled = false, window.topBefore = ` + top + `)`)
-			b.fingerDown(200, 600)
-			b.slide(200, 600, 0, -400)
-			b.wait(top + ` > window.topBefore + 100`)
-			b.fingerAt(input.DispatchTouchEventTypeTouchCancel)
-			b.wait(`window.scrolled`) // or else the finger's last step would add to the next position
-		}
+		b.wait(top + ` > 200`)
+		b.fingerAt(input.DispatchTouchEventTypeTouchCancel)
+		b.wait(`window.scrolled`) // or else the finger's last step would add to the next position
 		b.eval(`new Promise(done => (document.querySelector(".rows").addEventListener("scroll", done), ` + top + ` = 1000))`)
 		b.followLink("/upcoming")
 		b.followLink("/")
