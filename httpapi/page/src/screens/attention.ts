@@ -4,6 +4,7 @@ import { setting } from "../base/storage.ts";
 import type { Item } from "../base/types.ts";
 import { until } from "../base/view.ts";
 import { me } from "../data/accounts.ts";
+import { keepFiltersAhead } from "../data/filters_ahead.ts";
 import { isInstalled } from "../data/install.ts";
 import { endMinorities } from "../data/minority.ts";
 import { followNews, keepNews } from "../data/news.ts";
@@ -53,6 +54,7 @@ export function speakUp(followers: ((item: Item) => void)[]): void {
   onRefresh(() => readReminders().catch(() => {}));
   announceArrivals(document.querySelector(".toasts") as HTMLElement);
   keepLastScreen();
+  keepFiltersAhead(isPhone); // the sidebar of a desktop reads them for its counts
   sendComments();
   void endMinorities();
   void loadRings();
