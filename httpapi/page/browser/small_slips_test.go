@@ -59,5 +59,15 @@ func TestSmallSlipsDoNoHarm(t *testing.T) {
 		b.click(detailsMenuButton)
 		b.idle()
 		b.wait(takeBack + "?.disabled === false")
+
+		b.keys(kb.Escape)
+		b.wait(noSheetJS)
+		b.setOffline(true)
+		b.pick("aside .in-list select", "shop")
+		b.waitQueue(1)
+		b.followLink("/list/shop")
+		b.clickOn(rowJS("Bins") + `.querySelector(".content a")`)
+		b.click(detailsMenuButton)
+		b.wait(takeBack + "?.disabled")
 	})
 }
