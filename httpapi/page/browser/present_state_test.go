@@ -43,6 +43,21 @@ func TestFilterFollowsTheState(t *testing.T) {
 	b.wait(`window.asked`)
 }
 
+// A phone has no sidebar that counts the saved filters, but it keeps their answers too.
+func TestUnopenedFilterHasRowsOffline(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	add(t, node, "home", "Stamps #errand")
+	call(t, node, "PATCH", "/v1/preferences", object{"filters": []object{{"name": "Out", "filter": "#errand"}}})
+	b := open(t, node, "/docs").asPhone()
+	b.visit("/list/home")
+	b.wait(readStoreJS("picture") + `.then((all) => all.some((one) => !one.last && one.entries?.length === 1 && !one.entries[0].title))`)
+	b.setOffline(true)
+	b.followLink("/filter?f=%23errand")
+	b.waitText(".add .preview", "the filter found last")
+	b.waitRows("Stamps")
+}
+
 // What was opened without a connection is loaded when that returns.
 func TestScreensLoadWhenTheConnectionReturns(t *testing.T) {
 	t.Parallel()
@@ -55,6 +70,24 @@ func TestScreensLoadWhenTheConnectionReturns(t *testing.T) {
 	eve.idle()
 	eve.setOffline(false)
 	eve.wait(query("ul.sessions li"))
+}
+
+// The page lacks a parent that was done on an earlier day, so the details of its subtask read it.
+func TestParentLoadsWhenTheConnectionReturns(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	addItems(t, node, "home", []object{{"title": "Trip"}, {"title": "Pack", "parent": 1}}, 1)
+	b := open(t, node, "/docs")
+	b.shiftDate(48 * time.Hour)
+	b.visit("/list/home")
+	b.waitRows("Pack")
+	b.cutOff()
+	b.clickOn(rowJS("Pack") + `.querySelector(".content a")`)
+	b.waitValue("aside .title", "Pack")
+	b.advance(time.Minute) // the read gives up
+	b.expect("offline", query("aside .parent")+".hidden", "true")
+	b.setOffline(false)
+	b.waitText("aside .parent", "Trip")
 }
 
 // Undo, Put back and Skip show their result without a connection, and the node comes to the same.

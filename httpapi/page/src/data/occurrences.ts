@@ -1,6 +1,6 @@
 // The next dates of a repeat. Only a node can work them out.
 
-import { listZones, zone } from "../base/dates.ts";
+import { listZones, today, zone } from "../base/dates.ts";
 import type { Entry, Fields } from "../base/types.ts";
 import { effect, signal } from "../base/view.ts";
 import { get } from "./client.ts";
@@ -33,14 +33,15 @@ export function readFollowing(e: Entry): Promise<Dates[]> {
 /** nextDates returns the next dates of a stored to-do that passes a test. There are none until a node has named them. */
 export function nextDates(e: () => Entry, isWanted: (stored: Entry) => unknown): () => Dates[] {
   const known = signal<{ schedule: string; dates: Dates[] } | undefined>(undefined);
-  let asked = 0; // the rev
+  let asked = ""; // the rev and the day, because the dates after an overdue one follow today
   effect(() => {
     const stored = storedEntry(e().list, e().id);
-    if (!connected() || !stored || !isWanted(stored) || stored.rev === asked) return;
-    asked = stored.rev;
+    const state = `${stored?.rev} ${today()}`;
+    if (!connected() || !stored || !isWanted(stored) || state === asked) return;
+    asked = state;
     readStored(stored).then(
-      (dates) => asked === stored.rev && known.set({ schedule: scheduleOf(stored), dates }),
-      () => (asked = 0), // so that it asks again
+      (dates) => asked === state && known.set({ schedule: scheduleOf(stored), dates }),
+      () => (asked = ""), // so that it asks again
     );
   });
   return () => {

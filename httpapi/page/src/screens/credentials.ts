@@ -65,7 +65,8 @@ export function readCredentials(ended?: (id: string) => void): Credentials {
     const end = (): void => void requestWithCookie("DELETE", `/v1/tokens/${c.id}`).then(forget, report);
     const button =
       !c.current && h("button", { class: "link", "aria-label": `${t.end}: ${c.name}`, onclick: end }, t.end);
-    const about = h("div", { class: "grow" }, h("div", { dir: "auto" }, c.name), h("small", {}, describe(c)));
+    const facts = h("small", {}, () => describe(c));
+    const about = h("div", { class: "grow" }, h("div", { dir: "auto" }, c.name), facts);
     return h("li", {}, about, button);
   };
   void reload();
@@ -77,7 +78,7 @@ export function readCredentials(ended?: (id: string) => void): Credentials {
       each(
         list,
         () => all().filter((c) => c.token === (kind === "tokens")),
-        (c) => c.id,
+        (c) => JSON.stringify(c), // its last use and its lists change
         (c) => ({ node: item(c), update() {} }),
       );
       return list;

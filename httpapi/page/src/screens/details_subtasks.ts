@@ -26,11 +26,16 @@ const entriesPath = ({ list }: Entry): string => `/v1/lists/${encodeURIComponent
 export function parentLink(e: () => Entry): HTMLElement {
   const parent = computed(() => (e().parent ? findEntry(e().list, e().parent ?? 0) : undefined));
   let asked = 0;
-  effect(() => {
+  const read = (): void => {
     const id = e().parent ?? 0;
     if (id <= 0 || id === asked || parent()) return;
     asked = id;
     get<Entry>(`${entriesPath(e())}/${id}`).then(putEntry, () => {});
+  };
+  effect(read);
+  onRefresh(() => {
+    asked = 0;
+    read();
   });
   const props = {
     class: "parent",

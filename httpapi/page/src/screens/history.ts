@@ -115,7 +115,7 @@ export function showHistory(e: () => Entry): void {
       if (number === reads) problem.set(error instanceof Unreachable ? words.offline : problemText(error));
     }
   };
-  const [content, dispose] = scope(() => {
+  const [[note, ...content], dispose] = scope(() => {
     let rev = 0; // of the last read
     effect(() => {
       if (connected() && rev !== e().rev) void read("");
@@ -124,7 +124,8 @@ export function showHistory(e: () => Entry): void {
     const list = h("div", { class: "history", role: "list", tabindex: 0, "aria-label": words.all });
     effect(() => list.replaceChildren(...rows(changes(), isValue(e()))));
     const more = h("button", { class: "btn plain", hidden: () => !next(), onclick: () => read(next()) }, words.more);
-    return [list, h("p", { class: "pad soft", role: "status" }, () => (connected() ? problem() : words.offline)), more];
+    const status = h("p", { class: "pad soft", role: "status" }, () => (connected() ? problem() : words.offline));
+    return [h("span", {}, () => e().title), list, status, more];
   });
-  sheet({ title: words.all, note: e().title, class: "history-sheet" }, ...content).addEventListener("close", dispose);
+  sheet({ title: words.all, note, class: "history-sheet" }, ...content).addEventListener("close", dispose);
 }

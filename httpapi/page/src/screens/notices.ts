@@ -2,10 +2,11 @@
 
 import { reminderText, zone } from "../base/dates.ts";
 import type { Preferences } from "../base/types.ts";
-import { each, effect, h, type Row } from "../base/view.ts";
+import { each, effect, h, type Row, scope } from "../base/view.ts";
 import { get } from "../data/client.ts";
 import { preferences } from "../data/preferences.ts";
 import { problemText } from "../data/problems.ts";
+import { onRefresh } from "../data/refresh.ts";
 import { entryPath } from "../data/route.ts";
 import { signedInAs } from "../data/session.ts";
 import { snoozes } from "../data/snoozes.ts";
@@ -213,5 +214,13 @@ export async function notifyDialog(list: string): Promise<void> {
     !reachable(targets as Target[]) && h("p", { class: "note" }, text.nowhere, " ", settings),
     error,
   );
-  sheet({ title, class: "form" }, body);
+  const reread = async (): Promise<void> => {
+    const before = saving;
+    await before;
+    const latest = await get<{ on: string[] }>(path, { consistency: fresh });
+    if (saving !== before) return; // the user has changed a box meanwhile
+    for (const box of boxes) box.checked = latest.on.includes(box.name);
+  };
+  const [, dispose] = scope(() => onRefresh(() => reread().catch(() => {})));
+  sheet({ title, class: "form" }, body).addEventListener("close", dispose);
 }

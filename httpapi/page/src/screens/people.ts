@@ -4,6 +4,7 @@ import { each, h } from "../base/view.ts";
 import { type Person, people, readPeople, refreshPeople } from "../data/accounts.ts";
 import { displayName } from "../data/names.ts";
 import { problemText } from "../data/problems.ts";
+import { onRefresh } from "../data/refresh.ts";
 import { isAdmin } from "../data/role.ts";
 import { requestWithCookie, signedInAs } from "../data/session.ts";
 import { readLists } from "../data/store.ts";
@@ -93,6 +94,7 @@ export function screen(): ScreenSpec {
     (p) => ({ node: personRow(p, change), update() {} }),
   );
   void reload();
+  onRefresh(refreshPeople);
   const invite = section(t.inviteTitle, h("p", {}, t.inviteHelp), inviteForm(showLink), links);
   return settingsScreen("people", t.title, invite, section(t.accounts, list));
 }

@@ -2,7 +2,7 @@
 
 import { dayAt, fullDay } from "../base/dates.ts";
 import { t } from "../base/messages.ts";
-import { type Child, each, h, signal } from "../base/view.ts";
+import { type Child, each, effect, h, signal } from "../base/view.ts";
 import { orderedLists, preferences } from "../data/preferences.ts";
 import { onRefresh } from "../data/refresh.ts";
 import { requestWithCookie, signedInAs } from "../data/session.ts";
@@ -122,17 +122,29 @@ export function linksDialog(list: string): void {
   sheet({ title, class: "form" }, body);
 }
 
+/** liveChoice returns a menu whose options follow the state. The chosen one stays, or else the first is chosen. */
+function liveChoice(name: string, options: () => [string, string][]): HTMLSelectElement {
+  const select = choice(name, [], "");
+  effect(() => {
+    const chosen = select.value;
+    select.replaceChildren(
+      ...options().map(([value, text]) => h("option", { value, selected: value === chosen }, text)),
+    );
+  });
+  return select;
+}
+
 export function feedSection(): HTMLElement {
   const name = nameField("todod");
   const titles = () => orderedLists().map((l): [string, string] => [l.name, listTitle(l.name)]);
-  const list = choice("feed-list", [["", t.AllLists], ...titles()], "");
-  const saved = preferences().filters.map((f): [string, string] => [f.filter, f.name]);
-  const filters: [string, string][] = [
+  const list = liveChoice("feed-list", () => [["", t.AllLists], ...titles()]);
+  const saved = () => preferences().filters.map((f): [string, string] => [f.filter, f.name]);
+  const filters = (): [string, string][] => [
     ["", text.all],
     ...(signedInAs() ? [["assignee:me", text.mine] as [string, string]] : []),
-    ...saved,
+    ...saved(),
   ];
-  const filter = choice("feed-filter", filters, "");
+  const filter = liveChoice("feed-filter", filters);
   const parts = editor({
     path: "/v1/feeds",
     name,
@@ -143,7 +155,7 @@ export function feedSection(): HTMLElement {
     options: () => ({ lists: list.value ? [list.value] : undefined, filter: filter.value || undefined }),
     about: (feed) => [
       feed.lists ? feed.lists.map(listTitle).join(", ") || text.noLists : t.AllLists,
-      feed.filter && (new Map(filters).get(feed.filter) ?? feed.filter),
+      feed.filter && (new Map(filters()).get(feed.filter) ?? feed.filter),
     ],
   });
   return section(text.feeds, h("p", { class: "soft" }, text.feedsHelp), h("small", {}, text.feedsLate), ...parts);

@@ -72,6 +72,7 @@ export function searchScreen(text: string): ScreenSpec {
   const { found, search } = debouncedSearch(async (q, signal) => {
     const result: SearchResult = await getUpTo<"entries", Entry>(maxHits(), "entries", "/v1/search", { q, ...valuesQuery(withValues()) }, { signal, timeout: 2000 }).catch((): SearchResult => ({ entries: [] }));
     signal.throwIfAborted();
+    if (dropsOldHits && !outage()) dropOldHits(result.entries);
     excerpts.read(result.entries, q, signal);
     return result;
   });
@@ -84,6 +85,12 @@ export function searchScreen(text: string): ScreenSpec {
     for (const e of found()?.entries ?? []) if (!shown.has(rowKey(e))) shown.set(rowKey(e), e); // it may have moved since
     return [...new Set([...shown.values()].flatMap((e) => findEntry(e.list, e.id) ?? []))];
   });
+  let dropsOldHits = false; // with the next answer; until a refresh, an edited row stays although it no longer matches
+  const dropOldHits = (hits: Entry[]): void => {
+    const matching = new Set([...local(), ...hits].map(rowKey));
+    for (const key of shown.keys()) if (!matching.has(key)) shown.delete(key);
+    dropsOldHits = false;
+  };
   const onlyNear = signal(false); // the note would move rows that are there already
   const addButton = h("button", { class: "link", onclick: () => (quickAdd({ list: defaultList(), text: input.value, literal: [], shown: { title: input.value } }), navigate("/")) }, () => t.addInstead(typed()));
   const none = h("div", { class: "empty", hidden: () => !typed() || order().length > 0 }, h("p", {}, () => (found() ? t.noMatch : t.searching)), addButton);
@@ -113,7 +120,10 @@ export function searchScreen(text: string): ScreenSpec {
     if (order()[0]) focusRow(order()[0]);
   });
   ask(true);
-  onRefresh(() => search(typed(), true));
+  onRefresh(() => {
+    dropsOldHits = true;
+    search(typed(), true);
+  });
   effect(() => withValues() && search(untrack(typed), true));
   // Only the node finds the to-dos in a gap. It is asked again after an outage, and after a reload has dropped its hits.
   effect(() => {

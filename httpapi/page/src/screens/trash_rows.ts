@@ -15,7 +15,8 @@ const text = TEXTS("trash");
 
 /** goneRow returns the row of a deleted to-do or list. It has a button in place of a box. */
 export function goneRow(title: string, deleted: string, button: HTMLElement, ...facts: Child[]): HTMLElement {
-  const meta = h("div", { class: "meta" }, h("time", {}, instantText(deleted)), ...facts);
+  const time = h("time", {}, () => instantText(deleted));
+  const meta = h("div", { class: "meta" }, time, ...facts);
   const content = h("div", { class: "content" }, h("span", { dir: "auto" }, title), meta);
   return h("li", { class: "row gone" }, content, button);
 }
