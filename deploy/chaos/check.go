@@ -23,6 +23,7 @@ func (r *run) check() {
 	l.caldav.check()
 	l.guests.check()
 	l.album.check()
+	l.program.check()
 
 	r.sameHashes()
 	for _, b := range l.all {
@@ -134,7 +135,7 @@ func (r *run) checkTitles(b *book, list int, all []api.Entry) {
 func (r *run) deleteLists() {
 	ctx, cancel := r.timeoutContext()
 	defer cancel()
-	for _, list := range []string{r.load.greedyList(), r.load.album.list} {
+	for _, list := range []string{r.load.greedyList(), r.load.album.list, r.load.program.list} {
 		if _, err := r.client(r.members()...).PurgeList(ctx, list, api.WriteOptions{}); !errors.Is(err, api.CodeNotFound) {
 			r.must(err)
 		}

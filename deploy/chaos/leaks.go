@@ -76,6 +76,11 @@ func (r *run) leaks() {
 		n.Signal(syscall.SIGUSR1)
 	}
 	before := r.awaitIdle(nodes)
+	for _, n := range nodes {
+		if stacks := r.leakedGoroutines(n.pprof); stacks != "" {
+			r.violation("%s has goroutines that wait forever:\n%s", n.ID, stacks)
+		}
+	}
 
 	r.restart(r.members()...)
 	restarted := r.membersLeaderFirst()
@@ -89,6 +94,22 @@ func (r *run) leaks() {
 		r.used = append(r.used, [2]resourceUsage{was, after})
 	}
 	r.logf("nodes held up to %d MB more than after a restart", most)
+}
+
+// leakedGoroutines returns the stacks in Go's goroutine leak profile, or "". Nothing can wake those goroutines.
+func (r *run) leakedGoroutines(profilesAddr string) string {
+	client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: waitTimeout}
+	res, err := client.Get("http://" + profilesAddr + "/debug/pprof/goroutineleak?debug=1")
+	r.must(err)
+	defer res.Body.Close()
+	profile, err := io.ReadAll(res.Body)
+	r.must(err)
+
+	// The first line has the total, and the stacks follow.
+	if strings.HasPrefix(string(profile), "goroutineleak profile: total 0\n") {
+		return ""
+	}
+	return string(profile)
 }
 
 // membersLeaderFirst waits for a leader, and returns the leader followed by the other members.

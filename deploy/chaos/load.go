@@ -44,6 +44,7 @@ type load struct {
 	caldav      *phone
 	guests      *guests
 	album       *album
+	program     *program
 	rev         atomic.Uint64 // the highest rev that an answer showed
 	hushed      sync.RWMutex  // see hush
 
@@ -75,6 +76,7 @@ func newLoad(r *run, part int) *load {
 	l.caldav = l.phone()
 	l.guests = l.invite()
 	l.album = l.fillAlbum()
+	l.program = l.runProgram()
 
 	for i := range r.opt.clients {
 		c := l.client(i, i%2 == 0)

@@ -32,6 +32,7 @@ type node struct {
 	*localnode.Node
 	r      *run
 	peer   string // the proxy's address, which the node advertises
+	pprof  string // the address of Go's profiles
 	clock  string // the file that holds its clock offset
 	small  bool   // its files are on a separate small disk
 	storm  bool   // after the next start, it truncates its log constantly
@@ -68,6 +69,8 @@ func (r *run) newNode() *node {
 			n.small = true
 		}
 	}
+	n.pprof, err = localnode.FreeAddr()
+	r.must(err)
 	proxy, err := localnode.FreeAddr()
 	r.must(err)
 	n.peer, err = r.net.Plug(id, proxy, n.Raft, n.PID)
@@ -113,6 +116,7 @@ func (n *node) start(join ...string) {
 		"--advertise-http", httpsPrefix + n.HTTP,
 		"--expiry", "2s",
 		"--mark-interval", "1s",
+		"--pprof", n.pprof,
 		"--private-targets",
 		"--secret-file", n.r.secretFile(),
 	}

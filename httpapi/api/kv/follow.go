@@ -37,8 +37,9 @@ const followPause = time.Second
 // Follow yields the keys that begin with a prefix, and yields them again after each change, until ctx ends. A State never
 // has a part of a Commit. A put of the same value is no change. If the list is missing, deleted or renamed, it has no keys.
 //
-// Follow moves on to another node if its node fails. It yields an error only if waiting would not help, as when the
-// account may no longer read the list. The error comes with the last State, and Follow tries again each second.
+// Follow moves on to another node if its node fails. It yields an error if no node has answered within the client's
+// patience, or if the account may no longer read the list. The error comes with the last State, which may then be out of
+// date, and Follow tries again each second.
 func (s *Store) Follow(ctx context.Context, prefix string) iter.Seq2[State, error] {
 	return func(yield func(State, error) bool) {
 		state := State{Values: map[string]string{}}
