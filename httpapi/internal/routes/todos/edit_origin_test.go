@@ -137,3 +137,21 @@ func TestRetryOfSendingBackIsReplayed(t *testing.T) {
 	w.Do("PUT", loginByKey, read, key).Want(422, "")
 	w.Do("GET", loginByKey, "").Want(404, "")
 }
+
+// The body still has the old name of the list, which nobody has edited.
+func TestReadIsSentBackAfterARename(t *testing.T) {
+	t.Parallel()
+	w := apitest.NewWorld(t)
+	w.Post("shop", `{"title":"Milk"}`)
+	w.Post("work", `{"title":"Report"}`)
+	read := w.Do("GET", "/v1/lists/shop/entries/1", "").Want(200, "").Body
+	w.Do("PATCH", "/v1/lists/shop", `{"name":"market"}`).Want(200, "")
+	const path = "/v1/lists/market/entries/1"
+
+	w.Do("PUT", path, strings.Replace(read, `"list":"shop"`, `"list":"work"`, 1)).Problem(api.CodeInvalid, "not_applied", "read-only")
+	w.Do("PUT", path, strings.Replace(read, "Milk", "Oat milk", 1)).Want(200, "")
+	w.Do("PUT", path, read).Problem(api.CodePrecondition, "not_applied", "has changed")
+	if got := w.Entry(path).Title; got != "Oat milk" {
+		t.Errorf("the title is %q, want Oat milk", got)
+	}
+}
