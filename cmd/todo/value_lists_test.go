@@ -17,6 +17,7 @@ func TestValuesStayOutOfTheWay(t *testing.T) {
 		h.want(line, nil, 0, "Change the password", "!hunter2", "!app")
 	}
 	h.want("lists", nil, 0, "app values")
+	h.want("lists | cat", nil, 0, "app", "!values")
 	h.want("show key:password", nil, 0, "hunter2")
 	h.want("show password --list app", nil, 0, "hunter2")
 
