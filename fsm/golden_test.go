@@ -228,7 +228,7 @@ var goldenSteps = []func(n *node){
 	goldenDefaultReminders, goldenMovedReminders, goldenRedoneMoves, goldenKeys, goldenMissingTodos, goldenLinkedSweep,
 	goldenAnchors, goldenReplayedReminder, goldenIdleToken, goldenAuditedMembers, goldenFullHistory, goldenLifetimes,
 	goldenSkippedRevs, goldenBriefRecords, goldenPurgingDelete,
-	goldenValueLists,
+	goldenValueLists, goldenVersion10,
 }
 
 // goldenHistory applies a command of every type and version that this release proposes.
