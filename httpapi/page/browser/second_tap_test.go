@@ -68,3 +68,29 @@ func TestSecondClickMissesTheNextRowOfTheTrash(t *testing.T) {
 	b.waitRows("Soap")
 	b.waitStored("home", "title", "Tea|Eggs|Milk")
 }
+
+// The second tap on a row lands on the details, where a field would take the focus and a menu would open.
+func TestSecondTapMissesTheDetails(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	addItems(t, node, "home", []object{{"title": "Soap"}, {"title": "Tea"}, {"title": "Eggs"}, {"title": "Milk"}})
+	b := open(t, node, "/list/home").asPhone()
+	b.wait(query(".arrivals"))
+	b.stopClock()
+	const isInField = `document.activeElement.matches("input, select, textarea")`
+
+	b.eval(`addEventListener("pointerdown", (down) => (window.pressed = down.target), true)`)
+	hitFields := 0
+	for _, row := range []string{"1", "2", "3", "4"} {
+		b.tapTwice("li.row:nth-child("+row+") .content", query(".details .facts"))
+		b.expect("the focus after two taps on row "+row, isInField, "false")
+		if b.eval(`pressed.matches(".details :is(select, textarea)")`) == "true" {
+			hitFields++
+		}
+		b.tapOn(`.details [aria-label="Close"]`)
+		b.wait("!" + query(".details"))
+	}
+	if hitFields == 0 {
+		t.Error("no second tap has hit a field, so the test needs other rows")
+	}
+}
