@@ -132,3 +132,21 @@ func TestRemindersAndRepeatsOfNewToDos(t *testing.T) {
 		added(t, "Call "+day(0)+" <nil> <nil> [-PT1H]")
 	})
 }
+
+// Words that were typed offline are read when the connection returns.
+func TestTypedWordsAreReadAfterAReconnection(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	add(t, node, "home", "Milk")
+	b := open(t, node, "/list/home")
+	b.wait(query(".arrivals"))
+	b.goToAddField()
+
+	b.setOffline(true)
+	b.write("Pie tomorrow 5pm")
+	b.waitText(".add .preview", "Dates are read once there is a connection")
+	b.setOffline(false)
+	b.waitText(".add .chips", "Tomorrow, 17:00")
+	b.expect("the remark", query(".add .preview")+`.innerText.includes("connection")`, "false")
+	b.saveInAllLooks("read")
+}

@@ -2,10 +2,14 @@
 
 import type { Part, Quick } from "../base/types.ts";
 import { computed, effect, h, signal, untrack } from "../base/view.ts";
+import { sleep, Unreachable } from "../data/client.ts";
 import { parseNewLine } from "../data/quick.ts";
+import { onRefresh } from "../data/refresh.ts";
 import { showsCalendar } from "../data/route.ts";
 
 const words = TEXTS("adding");
+
+const retryPause = 5000; // ms after which a line is asked about again, if no node has replied
 
 /** A TypedLine follows an input. Its functions are reactive. */
 export interface TypedLine {
@@ -20,6 +24,15 @@ export interface TypedLine {
   /** remove takes the parts of some kinds out of the line. */
   remove(...kinds: string[]): void;
   set(text: string, caret?: number): void;
+}
+
+/** A Reply is the reading of a line, with what was asked. One of an earlier round may be out of date. */
+interface Reply {
+  text: string;
+  literal: string[];
+  day?: string;
+  round: number;
+  quick: Quick;
 }
 
 /** joinDateAndTime merges adjacent date and time parts, so that they are marked as one. */
@@ -66,18 +79,29 @@ function showMarks(input: HTMLInputElement, line: TypedLine, keep: (text: string
 export function typedLine(input: HTMLInputElement, day: () => string | undefined): TypedLine {
   const [text, caret] = [signal(input.value), signal(input.value.length)];
   const literal = signal<string[]>([]);
-  const reply = signal<{ text: string; literal: string[]; day?: string; quick: Quick } | undefined>(undefined);
+  const reply = signal<Reply | undefined>(undefined);
+  const round = signal(0);
   const fits = (last = reply()): boolean => last?.literal === literal() && text().startsWith(last.text);
   const reading = computed(() => (fits() ? reply()?.quick : undefined));
-  const isRead = (): boolean => fits() && reply()?.text === text() && reply()?.day === day();
+  const isRead = (last = reply()): boolean =>
+    fits() && last?.text === text() && last.day === day() && last.round === round();
+  const nextRound = (): void => round.set(round() + 1);
+  // A short outage may not break the event stream, and then onRefresh misses its end.
+  const retryLater = async (failed: number): Promise<void> => {
+    await sleep(retryPause);
+    if (input.isConnected && round() === failed) nextRound();
+  };
   let asking = false;
   const ask = async (): Promise<void> => {
     if (asking) return; // the running loop picks up the new text
     asking = true;
     while (text().trim() && !isRead()) {
-      const asked = { text: text(), literal: literal(), day: day() };
+      const asked = { text: text(), literal: literal(), day: day(), round: round() };
       const unread = { entry: { title: asked.text }, parts: [{ text: asked.text }], remarks: [words.offlineDates] };
-      const quick = await parseNewLine(asked.text, asked.literal, asked.day, showsCalendar()).catch(() => unread);
+      const quick = await parseNewLine(asked.text, asked.literal, asked.day, showsCalendar()).catch((error) => {
+        if (error instanceof Unreachable) void retryLater(asked.round);
+        return unread;
+      });
       reply.set({ ...asked, quick });
     }
     asking = false;
@@ -117,8 +141,10 @@ export function typedLine(input: HTMLInputElement, day: () => string | undefined
     },
   };
   showMarks(input, line, keep);
+  onRefresh(nextRound);
   effect(() => {
     day();
+    round();
     void untrack(ask);
   });
   return line;

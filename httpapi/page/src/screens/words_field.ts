@@ -2,6 +2,7 @@
 
 import { h, onCleanup, signal } from "../base/view.ts";
 import { keepTyped } from "../data/drafts.ts";
+import { onRefresh } from "../data/refresh.ts";
 import { isPhone } from "../ui/dock.ts";
 
 interface Options<T> {
@@ -90,6 +91,7 @@ export function wordsField<T>({ label, placeholder, example, draft, read, submit
   };
 
   input.addEventListener("input", follow);
+  onRefresh(() => settled.then(() => typed() && follow()));
   onCleanup(() => dropDraft?.());
   follow();
   const why = h("p", { id: "words-problem", class: "late", role: "alert" }, problem);
