@@ -37,6 +37,14 @@ func TestAGuestIsToldTheTruth(t *testing.T) {
 		})()`, "1")
 		eve.saveInAllLooks("reader")
 	})
+	eve.step(t, "the details say so too", func(t *testing.T) {
+		eve.visit("/list/ann%2FRenovation/1")
+		eve.waitText(".details .top", "Read only")
+		eve.saveInAllLooks("details")
+		ann.visit("/list/Renovation/1")
+		ann.waitText(".details .top", "Renovation")
+		ann.expect("the owner's details", query(".details")+`.innerText.includes("Read only")`, "false")
+	})
 	eve.step(t, "no key opens a picker", func(t *testing.T) {
 		for _, key := range []string{"t", "m", "@", "e"} {
 			eve.visit("/list/ann%2FRenovation")

@@ -56,7 +56,8 @@ function listChooser(e: () => Entry): HTMLElement {
   const passed = passedOption(select, menu.value);
   const name = h("bdi", { class: "cut", "aria-hidden": "true" }, () => passed() || listTitle(e().list));
   const arrow = h("span", { class: "chevron", hidden: isLocked }, icon("down"));
-  return h("div", { class: "in-list", tabindex: -1 }, listDot(menu.value), name, arrow, select);
+  const mark = h("small", { class: "read-only" }, () => (isLocked() ? TEXTS("listHead").readOnly : ""));
+  return h("div", { class: "in-list", tabindex: -1 }, listDot(menu.value), name, arrow, mark, select);
 }
 
 /** Whether a mouse has closed the panel. The focus then stays out of the rows, where typed words would change to-dos. */
