@@ -36,6 +36,14 @@ func TestAFailedImportSaysWhy(t *testing.T) {
 		b.chooseFile("jobs.csv", corrected)
 		b.waitText(".import", "Import 1 to-do")
 	})
+	b.step(t, "a picture gets advice that the screen can follow", func(t *testing.T) {
+		b.dropFile("plate.png", string(plainPNG(t, 40, 30)))
+		b.waitText(".import .late", "This kind of file cannot be imported.")
+		b.expect("an option of the API", query(".import")+`.innerText.includes("encoding=")`, "false")
+		b.saveInAllLooks("picture")
+		b.chooseFile("walls.csv", "Task\nPaint\n")
+		b.waitText(".import", "Import 1 to-do")
+	})
 	b.step(t, "the first click after typing a name imports", func(t *testing.T) {
 		b.dropFile("rooms.csv", "Task\nPaint\n")
 		b.pick(`[name="into"]`, "/new")

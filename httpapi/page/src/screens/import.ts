@@ -36,11 +36,15 @@ function progressBar(label: string): HTMLElement {
   );
 }
 
+/** isNoText reports whether the node has refused a binary file. Its advice for that is about an option of the API. */
+const isNoText = (error: unknown): boolean => /the file is no text/.test((error as Partial<Problem>).detail ?? "");
+
 /** failure words a refused file. Only the node knows what is wrong with a file, and says it in English. */
 function failure(error: unknown): (string | HTMLElement)[] {
   const { code, detail, field } = error as Partial<Problem>;
   if (code === fileChanged) return [text.fileChanged];
   if (code === uploadCut) return [text.uploadCut];
+  if (isNoText(error)) return [text.unsupported];
   if (code !== "invalid" || field === "list") return [problemText(error)];
   return [`${text.unreadable} `, h("span", { lang: "en" }, detail ?? "")];
 }
@@ -212,8 +216,8 @@ function question(chooseFile: () => void): HTMLElement[] {
   if (report?.needs === "encoding") return encodingQuestion(needs, error);
   if (needs) return [h("p", { class: "note" }, needs)];
   if (!error) return [];
-  const isStale = (error as Partial<Problem>).code === fileChanged;
-  const next = isStale ? button(text.choose, chooseFile) : button(t.retry, () => job.preview());
+  const needsFile = (error as Partial<Problem>).code === fileChanged || isNoText(error);
+  const next = needsFile ? button(text.choose, chooseFile) : button(t.retry, () => job.preview());
   return [h("p", { class: "late" }, ...failure(error)), next];
 }
 
