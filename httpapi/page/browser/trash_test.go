@@ -63,3 +63,39 @@ func TestTrash(t *testing.T) {
 	b.waitStored("Trip%203", "title", "Rome")
 	b.waitRows()
 }
+
+// Offline, a to-do that is put back has the place that the node gives it later.
+func TestPutBackOfflineKeepsThePlace(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	items := []object{{"title": "Eggs"}, {"title": "Figs"}, {"title": "Gin"}}
+	addItems(t, node, "unseen", items)
+	call(t, node, "DELETE", "/v1/lists/unseen/entries/1", nil)
+	addItems(t, node, "sorted", items)
+	call(t, node, "POST", "/v1/lists/sorted/entries/3/place", object{"first": true})
+	b := open(t, node, "/list/unseen")
+	show := func(list string) { b.followLink("/list/" + list) }
+	putBack := func(title, list string, want ...string) {
+		b.followLink("/trash")
+		b.wait(rowJS(title) + `?.matches(".gone")`)
+		b.setOffline(true)
+		b.clickOn(rowJS(title) + `.querySelector("button")`)
+		show(list)
+		b.waitRows(want...)
+		b.setOffline(false)
+		b.waitQueue(0)
+		b.idle()
+		b.waitRows(want...)
+	}
+
+	b.waitRows("Figs", "Gin")
+	putBack("Eggs", "unseen", "Eggs", "Figs", "Gin")
+
+	show("sorted")
+	b.waitRows("Gin", "Eggs", "Figs")
+	call(t, node, "DELETE", "/v1/lists/sorted/entries/3", nil)
+	b.waitRows("Eggs", "Figs")
+	show("unseen")
+	show("sorted") // this reads the order again
+	putBack("Gin", "sorted", "Gin", "Eggs", "Figs")
+}

@@ -2,6 +2,7 @@
 
 import { computed, each, effect, h, signal } from "../base/view.ts";
 import { outage } from "../data/client.ts";
+import { returnToPlace } from "../data/former_place.ts";
 import { getUpTo } from "../data/pages.ts";
 import { editEntries, entries, pendingDeletions } from "../data/changes.ts";
 import { onRefresh } from "../data/refresh.ts";
@@ -74,6 +75,7 @@ export function screen(): ScreenSpec {
   const putBack = (e: Trashed): void => {
     const isWaiting = pendingDeletions().some((other) => other.list === e.list && other.id === e.id);
     const before = isWaiting ? undefined : withDescendants([e], subtasks).map(({ deleted, with: _, ...todo }) => todo);
+    if (!isWaiting) returnToPlace(e);
     editEntries([[e, { op: "restore" }]], t.wasPutBack(e.title), undefined, { before });
   };
   each(list, shown, (e) => keyOf(e.list, e.id), (e) => {
