@@ -296,9 +296,6 @@ func (d *day) wantSleepAdded(c api.Change) {
 	}
 }
 
-//go:fix inline
-func ptr[T any](v T) *T { return new(v) }
-
 // backupAndRestore takes a backup, deletes a list by mistake and restores the backup.
 func (d *day) backupAndRestore() {
 	ctx, home := d.t.Context(), d.list("home")

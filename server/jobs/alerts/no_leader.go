@@ -97,11 +97,14 @@ func (a *Alerter) sendWithoutLeader(alert fsm.Alert) (stop func()) {
 				}
 
 				a.cfg.Log.Warn("an alert was not delivered", "kind", target.Kind, "target", target.ID, "err", err)
-				failed, isFailed := errors.AsType[*reminders.Failed](err)
-				if isFailed && (failed.Final || failed.Gone) { // a retry cannot succeed
-					return
+				wait := pause
+				if failed, ok := errors.AsType[*reminders.Failed](err); ok {
+					if failed.Final || failed.Gone { // a retry cannot succeed
+						return
+					}
+					wait = max(pause, failed.After)
 				}
-				tick.Wait(ctx, max(pause, failed.After))
+				tick.Wait(ctx, wait)
 			}
 		})
 	}
