@@ -26,7 +26,7 @@ func complete(readRev uint64, next *Next) Op {
 }
 
 // Completing a repeating to-do moves it to its next date and leaves it open, until the series ends.
-// complete takes the rev that the proposer read, and the next occurrence. The clock advances 1 ms with each change.
+// complete takes the rev that the receiving node read, and the next occurrence. The clock advances 1 ms with each change.
 func TestCompleteRepeating(t *testing.T) {
 	m := listWithRepeat(t)
 

@@ -79,7 +79,7 @@ type Successor struct {
 // maxPredecessors is how many recoveries in a row a node remembers.
 const maxPredecessors = 8
 
-// LeaveCluster records that the node continues as the recovered cluster Next, or as a new node if that is "". Call it before Group
+// LeaveCluster records that the node continues as the recovered cluster Next, or as a new node if that is "". Call it before ClusterID
 // and Peers change.
 func (s *State) LeaveCluster() {
 	s.Successors = nil

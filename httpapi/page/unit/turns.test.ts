@@ -66,7 +66,7 @@ test("waiting changes of sections are shown on the current order", () => {
   assert.deepEqual(shown(up), ["Fridge", "Drinks"]);
 });
 
-test("only a change of an older page sends the whole order", () => {
+test("only a change without a listing sends the whole order", () => {
   assert.deepEqual(listRequest(frozen, ""), ["POST", "/v1/lists/shop/sections", { name: "Frozen" }]);
   assert.deepEqual(listRequest(up, "?at=T"), ["POST", "/v1/lists/shop/sections/Frozen/place?at=T", { before: "Fridge" }]);
   assert.deepEqual(listRequest({ ...frozen, listing: undefined }, ""), ["PATCH", "/v1/lists/shop", frozen.set]);

@@ -154,7 +154,7 @@ func (r *Recovery) prepareNewCluster() error {
 	return r.commit(func(st *datadir.State) { st.Next = clusterID })
 }
 
-// writeFiles durably writes the replica and an empty Raft log for a new single-node cluster named group. The files go into the
+// writeFiles durably writes the replica and an empty Raft log for a new single-node cluster with that ID. The files go into the
 // staging folder datadir.RecoverDir, so a failure leaves the node's data unchanged.
 func (r *Recovery) writeFiles(info *Info, address raft.ServerAddress, clusterID string) (err error) {
 	stagingDir := filepath.Join(r.node.Dir, datadir.RecoverDir)
