@@ -154,8 +154,19 @@ func (r *run) await(what string, is func() error) {
 	}
 }
 
+// repairRate is the least speed of a repair under load, in bytes of the replica a second. The nodes keep short logs, so a
+// repaired node may need a snapshot right after its download.
+const repairRate = 3 << 20
+
+// timeoutContext ends after waitTimeout, or after the time for a repair once the replicas have grown large.
 func (r *run) timeoutContext() (context.Context, context.CancelFunc) {
-	return context.WithTimeout(r.ctx, waitTimeout)
+	timeout := waitTimeout
+	for _, n := range r.members() {
+		if replica, err := os.Stat(n.file(replicaFile)); err == nil {
+			timeout = max(timeout, time.Duration(replica.Size()/repairRate)*time.Second)
+		}
+	}
+	return context.WithTimeout(r.ctx, timeout)
 }
 
 // sleep waits, or returns early when the run ends.
