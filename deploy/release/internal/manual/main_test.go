@@ -46,7 +46,7 @@ func TestCopyHasNoDeadLinks(t *testing.T) {
 	for page, want := range map[string]string{
 		"README.md":       "[Install](docs/install.md)",
 		"docs/install.md": "[README](../README.md#three-nodes-on-one-computer)",
-		"docs/tour.md":    " `Node.Write` encodes",
+		"docs/tour.md":    " `Node.Write` validates",
 	} {
 		if text, _ := os.ReadFile(filepath.Join(folder, page)); !strings.Contains(string(text), want) {
 			t.Errorf("%s lacks %s", page, want)
