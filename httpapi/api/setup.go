@@ -49,8 +49,9 @@ type ClusterAddress struct {
 	Local    string   `json:"local_http,omitempty"`   // where a proxy reaches the node on its own machine
 	Lost     string   `json:"lost_address,omitempty"` // the answering node's IP address, if its machine no longer has it
 
-	Holders []string `json:"holders,omitempty"`  // the live members whose machines have Shared
-	MovedTo string   `json:"moved_to,omitempty"` // the answering node's peer address, while the log has an earlier one
+	Holders  []string `json:"holders,omitempty"`           // the live members whose machines have Shared
+	Outdated []string `json:"outdated_standbys,omitempty"` // empty, unless the node has release 0.13.0 or an earlier one
+	MovedTo  string   `json:"moved_to,omitempty"`          // the answering node's peer address, while the log has an earlier one
 
 	DNS *ClusterDNS `json:"dns,omitempty"`
 }
