@@ -193,7 +193,7 @@ func TestImportAndExport(t *testing.T) {
 
 	// A file that is no list of to-dos is refused, and a table without clear titles can be corrected.
 	b.dropFile("photo.png", "\x89PNG\r\n\x1a\n\x00\x00\x00\rIHDR\x00\x00")
-	b.waitText(".import", "This file cannot be read")
+	b.waitText(".import", "This kind of file cannot be imported")
 	b.dropFile("odd.csv", "Alpha,Beta\nred,Buy paint\nblue,Buy brushes\n")
 	b.waitText(".import", "No column clearly holds the titles")
 	b.pick(`.mapping [aria-label="Beta"]`, "title")
