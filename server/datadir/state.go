@@ -88,7 +88,8 @@ func (s *State) LeaveCluster() {
 	if s.Next == "" {
 		s.Predecessors = nil
 	} else if s.Next != s.ClusterID && s.ClusterID != "" {
-		s.Predecessors = append([]Predecessor{{s.ClusterID, s.Peers}}, s.Predecessors[:min(len(s.Predecessors), maxPredecessors-1)]...)
+		kept := s.Predecessors[:min(len(s.Predecessors), maxPredecessors-1)]
+		s.Predecessors = append([]Predecessor{{s.ClusterID, s.Peers}}, kept...)
 	}
 }
 

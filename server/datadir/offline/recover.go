@@ -178,7 +178,14 @@ func (r *Recovery) writeFiles(info *Info, address raft.ServerAddress, clusterID 
 	index := max(info.LastIndex, info.Lost.To) + 1
 	term := max(info.Term, info.LastTerm) + 1
 	singleNode := raft.Configuration{Servers: []raft.Server{{ID: raft.ServerID(info.ID), Address: address}}}
-	cluster := &fsm.NewCluster{ClusterID: clusterID, Node: info.ID, Index: index, Term: term, Conf: singleNode, Epoch: fsm.NewEpoch()}
+	cluster := &fsm.NewCluster{
+		ClusterID: clusterID,
+		Node:      info.ID,
+		Index:     index,
+		Term:      term,
+		Conf:      singleNode,
+		Epoch:     fsm.NewEpoch(),
+	}
 	if err := r.writeReplica(stagingDir, info, cluster); err != nil {
 		return err
 	}

@@ -19,5 +19,6 @@ type lostWritesReport struct {
 func (g *Group) onContradiction(c raftguard.Contradiction) {
 	g.log.Error("the leader lacks log entries that this node has applied",
 		"peer", c.Leader, "term", c.LeaderTerm, "applied", c.Applied.Index)
-	g.fence(lostWritesReport{Node: g.id, ClusterID: g.cfg.ClusterID, Time: g.cfg.Now().UTC(), LostWrites: c}, datadir.LostWrites(g.id))
+	lost := lostWritesReport{Node: g.id, ClusterID: g.cfg.ClusterID, Time: g.cfg.Now().UTC(), LostWrites: c}
+	g.fence(lost, datadir.LostWrites(g.id))
 }
