@@ -1,6 +1,7 @@
 package clitest
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"os"
@@ -218,13 +219,25 @@ var blame = regexp.MustCompile(`the node at|no longer waited|still trying|contex
 func (term *Terminal) WantCtrlCToEnd() {
 	term.t.Helper()
 	before := term.Text()
+	pressedAt := len(term.Output())
 	term.Press(CtrlC)
 	if term.End().Signal() != syscall.SIGINT {
 		term.t.Errorf("%q: %v after Ctrl-C, want SIGINT:\n%s", term.program.Args[1:], term.program.ProcessState, term.Screen())
 	}
+
+	term.dropLateEcho(pressedAt)
 	if found := blame.FindString(strings.TrimPrefix(term.Text(), before)); found != "" {
 		term.t.Errorf("%q says %q after Ctrl-C:\n%s", term.program.Args[1:], found, term.Screen())
 	}
+}
+
+// dropLateEcho removes a ^C that follows a line end, if both came after pressedAt bytes of output. Linux sends SIGINT
+// before it echoes the key, so on a busy machine the program's line end can come first.
+func (term *Terminal) dropLateEcho(pressedAt int) {
+	term.mu.Lock()
+	defer term.mu.Unlock()
+	sincePress := bytes.Replace(term.output[pressedAt:], []byte("\r\n^C"), []byte("\r\n"), 1)
+	term.output = append(term.output[:pressedAt], sincePress...)
 }
 
 // copied matches a line that has only one word or one quoted command, which must stay whole.
