@@ -155,3 +155,24 @@ func TestReadIsSentBackAfterARename(t *testing.T) {
 		t.Errorf("the title is %q, want Oat milk", got)
 	}
 }
+
+// The owner's name of a list has no owner in it, and nobody has edited it.
+func TestGuestSendsBackWhatTheOwnerRead(t *testing.T) {
+	apitest.InHousehold(t, func(h *apitest.Household) {
+		h.Must("ann", "POST", "/v1/lists/l/entries", `{"title":"Milk"}`)
+		h.Must("ann", "POST", "/v1/lists/private/entries", `{"title":"Present"}`)
+		h.Script("share l")
+		const path = sharedL + "/entries/1"
+		readAsOwner := func() string { return h.Must("ann", "GET", "/v1/lists/l/entries/1", "").Body }
+
+		read := readAsOwner()
+		moved := strings.Replace(read, `"list":"l"`, `"list":"private"`, 1)
+		h.As("bob", "PUT", path, moved).Problem(api.CodeInvalid, "not_applied", "/move")
+		h.As("bob", "PUT", path, strings.Replace(read, "Milk", "Oat milk", 1)).Want(200, "").Contains("Oat milk")
+		h.As("bob", "PUT", path, read).Problem(api.CodePrecondition, "not_applied", "has changed")
+
+		// Now the name may mean a move to the guest's own list.
+		h.Must("bob", "POST", "/v1/lists", `{"name":"l"}`)
+		h.As("bob", "PUT", path, readAsOwner()).Problem(api.CodeInvalid, "not_applied", "/move")
+	})
+}
