@@ -42,3 +42,10 @@ func TestCalendarAppLeavesABinaryValueAlone(t *testing.T) {
 		}
 	}
 }
+
+// A calendar app cannot see the list that has the address, so the refusal says which it is.
+func TestListOfValuesKeepsItsAddress(t *testing.T) {
+	w := apitest.NewWorld(t)
+	w.Do("PUT", "/v1/lists/app/values/k", "v").Want(http.StatusCreated, "")
+	w.Do("MKCALENDAR", "/dav/me/app/", "").Want(http.StatusMethodNotAllowed, "").Contains("list of values")
+}
