@@ -32,6 +32,22 @@ func TestValuesStayOutOfTheWay(t *testing.T) {
 	h.want("list home --values", nil, 0, "home values")
 }
 
+// A person who looks for a value by its words learns why nothing was found, and the advice works.
+func TestNoMatchNamesSkippedValues(t *testing.T) {
+	const advice = "add --list"
+	h := newHousehold(t, "add home Milk")
+	h.want("show host", nil, 3, "!"+advice)
+	h.want("search host", nil, 0, "!"+advice)
+
+	h.script("put app db/host 10.0.0.7", "put app retired x", "rm app key:retired")
+	for line, code := range map[string]int{"show host": 3, "history host": 3, "restore retired": 3, "search host": 0} {
+		h.want(line, nil, code, advice)
+		h.want(line+" --list home", nil, code, "!"+advice)
+		h.want(line+" --list app", nil, 0, "!"+advice, "!no to-dos")
+	}
+	h.want("search missing | cat", nil, 0, "no to-dos", "!"+advice)
+}
+
 func TestAssistantFindsNoListOfValues(t *testing.T) {
 	h := newHousehold(t, "add home Milk", "put secrets password hunter2")
 	server := exec.Command(filepath.Join(programs, "todo"), "mcp")
