@@ -31,3 +31,22 @@ func TestEndedLeadershipIsUnpublished(t *testing.T) {
 		}
 	})
 }
+
+// A status that reads the term before an election must not name the winner as the leader of that term.
+func TestTermHasOneLeader(t *testing.T) {
+	withCluster(t, 3, func(t *testing.T, s *sim) {
+		g := s.node("n1")
+		oldTerm := g.Status().Term
+		if got := g.LeaderOf(oldTerm); got != "n1" {
+			t.Errorf("the leader of the first term is %q, want n1", got)
+		}
+
+		if err := g.Transfer(t.Context(), "n2"); err != nil {
+			t.Fatal(err)
+		}
+		s.await("n1 to follow n2", func() bool { return g.LeaderOf(g.Status().Term) == "n2" })
+		if got := g.LeaderOf(oldTerm); got != "" {
+			t.Errorf("the leader of the past term is %q, want none", got)
+		}
+	})
+}
