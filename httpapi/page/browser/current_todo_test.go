@@ -245,6 +245,9 @@ func TestArrowsPassToDosUnread(t *testing.T) {
 	ann.waitAll(".comments [data-new] > p", "About Dentist")
 	ann.waitNewsMarks(3)
 
+	const parentsAskedForJS = `performance.getEntriesByType("resource")
+		.flatMap((request) => new URL(request.name).searchParams.getAll("parent"))`
+	ann.wait(parentsAskedForJS + `.includes("1")`) // a request is listed only when its reply was read
 	ann.eval(`performance.clearResourceTimings()`)
 	for _, title := range []string{"Parcel", "Soup", "Bins"} {
 		ann.advance(200 * time.Millisecond)
@@ -255,7 +258,5 @@ func TestArrowsPassToDosUnread(t *testing.T) {
 	ann.waitAll(".comments [data-new] > p", "About Bins")
 	ann.waitAll("li.row:has(.said.new) .content > a", "Parcel", "Soup")
 
-	const parentsAskedForJS = `performance.getEntriesByType("resource")
-		.flatMap((request) => new URL(request.name).searchParams.getAll("parent"))`
 	waitFor(t, "4", func() string { return ann.eval(parentsAskedForJS) })
 }

@@ -1,12 +1,18 @@
 package browser_test
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 )
+
+// snapshotHasJS is true once the page has loaded and saved this many to-dos. An answer of a filter has only their IDs.
+func snapshotHasJS(count int) string {
+	return readStoreJS("picture") + fmt.Sprintf(`.then((all) => all.some((one) => one.entries?.filter((e) => e.title).length === %d))`, count)
+}
 
 // Offline, a saved filter shows the rows of its last answer. It runs again when the connection returns, and at midnight.
 func TestFilterFollowsTheState(t *testing.T) {
@@ -20,6 +26,7 @@ func TestFilterFollowsTheState(t *testing.T) {
 	b := open(t, node, "/filter?f=%23call")
 	b.waitRows("Plumber")
 	b.wait(readStoreJS("picture") + `.then((all) => all.some((one) => !one.last && one.entries?.length === 2))`)
+	b.wait(snapshotHasJS(3))
 
 	b.setOffline(true)
 	b.waitText(".toast.off", "No connection.")
@@ -52,6 +59,7 @@ func TestUnopenedFilterHasRowsOffline(t *testing.T) {
 	b := open(t, node, "/docs").asPhone()
 	b.visit("/list/home")
 	b.wait(readStoreJS("picture") + `.then((all) => all.some((one) => !one.last && one.entries?.length === 1 && !one.entries[0].title))`)
+	b.wait(snapshotHasJS(1))
 	b.setOffline(true)
 	b.followLink("/filter?f=%23errand")
 	b.waitText(".add .preview", "the filter found last")
