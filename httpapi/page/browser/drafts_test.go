@@ -63,6 +63,9 @@ func TestDraftInANewList(t *testing.T) {
 	b.waitValue(wordsInput, "next Fri")
 }
 
+// holdRequestsJS keeps the page's requests from reaching the node until the next load.
+const holdRequestsJS = `void (window.fetch = () => new Promise(() => {}))`
+
 // A reload saves a draft at once. It must not overtake the waiting change on which it builds.
 func TestDraftWaitsForEarlierChanges(t *testing.T) {
 	t.Parallel()
@@ -70,7 +73,7 @@ func TestDraftWaitsForEarlierChanges(t *testing.T) {
 	add(t, node, "home", "Milk")
 	b := open(t, node, "/list/home/1")
 	b.click("aside .notes")
-	b.eval(`void (window.fetch = () => new Promise(() => {}))`) // no request gets an answer until the reload
+	b.eval(holdRequestsJS)
 	b.write("Oat")
 	b.keys(kb.Escape)
 	b.waitQueue(1)
@@ -79,6 +82,28 @@ func TestDraftWaitsForEarlierChanges(t *testing.T) {
 	b.refresh()
 	waitStored(t, node, "home", "notes", "Oat or soy")
 	b.waitQueue(0)
+}
+
+// A change drops its draft at once. So the browser must save the change even if the page is already unloading.
+func TestChangesAtTheLastMoment(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	add(t, node, "home", "Milk")
+	b := open(t, node, "/list/home/1")
+	b.click(".say textarea")
+	b.write("Two litres")
+	b.click(addInput)
+	b.write("Eggs")
+
+	b.eval(holdRequestsJS)
+	b.eval(`addEventListener("pagehide", () => {
+		` + query(".say") + `.requestSubmit();
+		` + query(addInput) + `.form.requestSubmit();
+	})`)
+	b.refresh()
+
+	waitStored(t, node, "home", "title", "Milk|Eggs")
+	waitThread(t, node, "home/entries/1", "Two litres")
 }
 
 // draftKeysJS lists the keys of all drafts in the browser.

@@ -156,6 +156,8 @@ func TestFirefox(t *testing.T) {
 	f.click("li.row:nth-child(2) input")
 	waitStored(t, node, "home", "done", "false|true")
 
+	// The field loses the focus while the page unloads, which queues the notes.
+	f.do("ExecuteScript", object{"script": holdRequestsJS})
 	f.write("aside .notes", "Bring the book")
 	f.do("Refresh", object{})
 	waitStored(t, node, "home", "notes", "Bring the book|<nil>")

@@ -76,7 +76,7 @@ function openDatabase() {
     close() {},
     transaction() {
       if (db.isClosed) throw new DOMException("The database connection is closing.", "InvalidStateError");
-      return done("oncomplete", { objectStore });
+      return done("oncomplete", { objectStore, commit() {} });
     },
   };
   connections.push(db);
