@@ -81,7 +81,7 @@ spec:
             matchLabels: {app: todod}
       containers:
         - name: todod
-          image: todod:0.14.0 # without a tag, each start of a pod would pull the image
+          image: todod:0.15.0 # without a tag, each start of a pod would pull the image
           env:
             - name: TODOD_ID
               valueFrom:

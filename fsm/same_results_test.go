@@ -16,8 +16,8 @@ import (
 )
 
 const (
-	comparedCommit  = "9704c6bf" // release 0.13.0
-	comparedVersion = 9          // its highest cluster version
+	comparedCommit  = "99db9ad6" // release 0.14.0
+	comparedVersion = 10         // its highest cluster version
 )
 
 // TestSameResultsAsRelease applies random logs with a release and with this code. It compares the results and hashes

@@ -16,7 +16,7 @@ release-check: ## before a release: all that make check leaves out, for hours; T
 	@TODOD_TEST_STRICT=1 MAKE='$(MAKE)' deploy/tests/run-targets $(foreach target,$(TARGETS),'$(target) FULL=1 FUZZTIME=5s')
 
 # Needs the git history.
-same-results: ## apply random logs with 0.13.0 and this checkout, and compare all results and hashes; LOGS=200 is their number
+same-results: ## apply random logs with 0.14.0 and this checkout, and compare all results and hashes; LOGS=200 is their number
 	TESTSEED=$(SEED) COMPARE_LOGS=$(LOGS) go test -timeout 0 -count=1 -vet=off ./fsm -run '^TestSameResultsAsRelease$$'
 
 # This test needs the real time, because Node.js checks the age of a signature.

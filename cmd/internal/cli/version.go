@@ -12,7 +12,7 @@ import (
 )
 
 // nextRelease is the release that this source leads to.
-const nextRelease = "0.14.0"
+const nextRelease = "0.15.0"
 
 // version is set by the linker, as in 'make build VERSION=1.2'.
 var version string

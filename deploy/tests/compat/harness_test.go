@@ -29,17 +29,18 @@ import (
 type release string
 
 const (
-	format0 release = "b9f83b5"
-	format1 release = "4997859"
-	format2 release = "0b256f2a"
-	format3 release = "c61a093d"
-	format4 release = "f42f5bcc"
-	format5 release = "775bee64"
-	format6 release = "c0264993"
-	format7 release = "06bdd87a" // 0.10.0
-	format8 release = "025488c1" // 0.12.0
-	format9 release = "9704c6bf" // 0.13.0
-	current release = "current"
+	format0  release = "b9f83b5"
+	format1  release = "4997859"
+	format2  release = "0b256f2a"
+	format3  release = "c61a093d"
+	format4  release = "f42f5bcc"
+	format5  release = "775bee64"
+	format6  release = "c0264993"
+	format7  release = "06bdd87a" // 0.10.0
+	format8  release = "025488c1" // 0.12.0
+	format9  release = "9704c6bf" // 0.13.0
+	format10 release = "99db9ad6" // 0.14.0
+	current  release = "current"
 
 	// These releases have format 6 too.
 	release070 release = "6aa9681c"
@@ -49,12 +50,12 @@ const (
 	// This release has format 7 too.
 	release0110 release = "9884a249"
 
-	latest = format9
+	latest = format10
 )
 
 var (
 	// formats has the first release of each format, at the index of its cluster version.
-	formats  = []release{format0, format1, format2, format3, format4, format5, format6, format7, format8, format9}
+	formats  = []release{format0, format1, format2, format3, format4, format5, format6, format7, format8, format9, format10}
 	releases = selectReleases()
 
 	root, _               = filepath.Abs("../../..")
@@ -67,7 +68,7 @@ func selectReleases() []release {
 		return []release{format1, format5, latest}
 	}
 	upToFormat6 := formats[:format7.version()]
-	return slices.Concat(upToFormat6, []release{release070, release080, release090, format7, release0110, format8, format9})
+	return slices.Concat(upToFormat6, []release{release070, release080, release090, format7, release0110, format8, format9, format10})
 }
 
 // skipWithout skips a test if this run leaves out its release.
