@@ -1,5 +1,7 @@
 // The simulator shakes hands thousands of times. The post-quantum half of the key exchange would only slow it down.
+// Without that half, Go would choose P-384, which costs far more than X25519.
 //go:debug tlsmlkem=0
+//go:debug tlsdemote256ecc=0
 
 package server
 
