@@ -1,5 +1,5 @@
 // The tests run this script in each document, before the page. It counts unfinished work, and owns the page's clock.
-// idle_test.go and clock_test.go are its callers.
+// harness_idle_test.go and harness_clock_test.go are its callers.
 (() => {
   const real = {
     setTimeout: setTimeout.bind(window),
