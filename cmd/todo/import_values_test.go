@@ -188,6 +188,9 @@ func TestImportReadsEtcdAndConsul(t *testing.T) {
 		}
 	}
 	h.wantOutput("import app "+fileWith(t, `{"header":{"revision":1}}`), "added 0")
+	const roundedByJq = `[{"key":"lk/.lock","flags":3304740253564472300,"value":""},` +
+		`{"key":"sem/.lock","flags":16210313421097357000,"value":""}]`
+	h.wantOutput("import app "+fileWith(t, roundedByJq), "added 0, changed 0, left 0, refused 0, skipped 2")
 
 	keysOnly := fileWith(t, `{"header":{},"kvs":[{"key":"ZGIvaG9zdA==","version":1}],"count":1}`)
 	h.want("import app "+keysOnly, nil, 2, "--keys-only")

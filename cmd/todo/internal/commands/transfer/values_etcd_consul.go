@@ -49,7 +49,7 @@ func (pair etcdPair) saved() (v savedValue, err error) {
 type consulPair struct {
 	Key   string  `json:"key"`
 	Value *string `json:"value"`
-	Flags uint64  `json:"flags"`
+	Flags float64 `json:"flags"` // jq 1.6 and JavaScript round them to this type
 }
 
 // Consul gives these flags to the keys of its locks and semaphores. The export has no other sign of a session.
