@@ -24,7 +24,6 @@ const (
 type combiner[T any] struct {
 	sendAll  func(ctx context.Context, items []T) error // may store an answer in each item
 	maxBytes int
-	patience time.Duration // for a call without a deadline
 
 	mu      sync.Mutex
 	running int       // requests under way
@@ -45,8 +44,8 @@ type group[T any] struct {
 	err     error // valid once done is closed
 }
 
-// do performs a call of size bytes, either in a group or by calling alone. If ctx ends while the group's request is
-// under way, do also returns a channel that is closed when that request has ended.
+// do performs a call of size bytes, either in a group or by calling alone. ctx must have a deadline. If it ends while the
+// group's request is under way, do also returns a channel that is closed when that request has ended.
 func (c *combiner[T]) do(ctx context.Context, item T, size int, alone func() error) (unsettled <-chan struct{}, err error) {
 	g, index := c.join(ctx, item, size)
 	if g == nil {
@@ -85,11 +84,7 @@ func (c *combiner[T]) join(ctx context.Context, item T, size int) (g *group[T], 
 	g.bytes += size
 	g.callers++
 
-	deadline, ok := ctx.Deadline()
-	if !ok {
-		deadline = time.Now().Add(c.patience)
-	}
-	if deadline.After(g.deadline) {
+	if deadline, _ := ctx.Deadline(); deadline.After(g.deadline) {
 		g.deadline = deadline
 	}
 	index = len(g.items) - 1

@@ -3,6 +3,7 @@ package kv
 import (
 	"context"
 	"encoding/base64"
+	"encoding/json"
 	"errors"
 	"math"
 	"time"
@@ -17,12 +18,21 @@ type Op struct{ command api.Command }
 // Put is the step that stores a value.
 func Put(key, value string) Op {
 	put := api.Command{Op: "put", Key: key}
-	if utf8.ValidString(value) {
+	if isShortAsText(value) {
 		put.Value = &value
 	} else {
 		put.Base64 = new(base64.StdEncoding.EncodeToString([]byte(value)))
 	}
 	return Op{put}
+}
+
+// isShortAsText reports whether a value is a text that is no longer in JSON than in base64. JSON needs six bytes for some characters.
+func isShortAsText(value string) bool {
+	if !utf8.ValidString(value) {
+		return false
+	}
+	quoted, _ := json.Marshal(value) // a string cannot fail
+	return len(quoted) <= len(`""`)+base64.StdEncoding.EncodedLen(len(value))
 }
 
 // For gives a put a lifetime, from one second to 24 hours. The key is deleted when that time has passed without another put.
@@ -49,7 +59,8 @@ func If(key, version string) Op {
 const maxSteps = 1000
 
 // Commit applies all steps in their order, or none. It fails with [ErrChanged] if an [If] does not hold.
-// It takes up to 1,000 steps and 2 MiB.
+// It takes up to 1,000 steps in a request of 1 MiB. That holds 700 KiB of any values, or nearly 1 MiB of plain text, if the
+// names of the list and of the keys are short.
 func (s *Store) Commit(ctx context.Context, ops ...Op) error {
 	return s.commitAsOf(ctx, 0, ops)
 }
@@ -62,8 +73,10 @@ func (s *Store) commitAsOf(ctx context.Context, rev uint64, ops []Op) error {
 	if len(ops) > maxSteps {
 		return errors.New("a commit takes at most 1,000 steps: do it in parts")
 	}
+	patient, cancel := s.withPatience(ctx)
+	defer cancel()
 	for _, op := range ops {
-		if err := s.abandoned.await(ctx, op.command.Key); err != nil {
+		if err := s.abandoned.await(patient, op.command.Key); err != nil {
 			return storeError(err)
 		}
 	}

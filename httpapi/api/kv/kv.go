@@ -44,13 +44,24 @@ const (
 // The first put creates the list.
 func New(client *api.Client, list string) *Store {
 	s := &Store{client: client, list: list}
-	s.writes = combiner[Op]{sendAll: s.commit, maxBytes: maxWriteBytes, patience: client.Patience()}
-	s.reads = combiner[*api.Value]{sendAll: s.getAll, maxBytes: maxReadBytes, patience: client.Patience()}
+	s.writes = combiner[Op]{sendAll: s.commit, maxBytes: maxWriteBytes}
+	s.reads = combiner[*api.Value]{sendAll: s.getAll, maxBytes: maxReadBytes}
 	return s
+}
+
+// withPatience adds the client's patience as a deadline if ctx has none. A call needs that before it waits for other calls,
+// whose deadlines may be later.
+func (s *Store) withPatience(ctx context.Context) (context.Context, context.CancelFunc) {
+	if _, hasDeadline := ctx.Deadline(); hasDeadline {
+		return ctx, func() {}
+	}
+	return context.WithTimeout(ctx, s.client.Patience())
 }
 
 // Get returns the value of a key, and its version for [If]. It fails with [ErrNotFound] for a missing key, whose version is "".
 func (s *Store) Get(ctx context.Context, key string) (value, version string, err error) {
+	ctx, cancel := s.withPatience(ctx)
+	defer cancel()
 	got := &api.Value{Key: key}
 	getAlone := func() error {
 		value, meta, err := s.client.GetValue(ctx, s.list, key, api.ReadOptions{})
@@ -89,17 +100,20 @@ func (s *Store) getAll(ctx context.Context, wanted []*api.Value) error {
 
 // Put stores a value under a key. A key that had a lifetime becomes permanent. For a key that expires, see [Op.For].
 func (s *Store) Put(ctx context.Context, key, value string) error {
-	if err := s.abandoned.await(ctx, key); err != nil {
+	patient, cancel := s.withPatience(ctx)
+	defer cancel()
+	if err := s.abandoned.await(patient, key); err != nil {
 		return storeError(err)
 	}
-	putAlone := func() error {
+
+	putAlone := func(ctx context.Context) error {
 		_, err := s.client.PutValue(ctx, s.list, key, value, api.WriteOptions{})
 		return err
 	}
 	if len(value) > maxSmall {
-		return storeError(putAlone())
+		return storeError(putAlone(ctx)) // an upload that makes progress may outlast the patience
 	}
-	return s.write(ctx, Put(key, value), len(value), putAlone)
+	return s.write(patient, Put(key, value), len(value), func() error { return putAlone(patient) })
 }
 
 // Delete deletes a key permanently, with its earlier values. That cannot be undone. A missing key is no error.
@@ -107,6 +121,8 @@ func (s *Store) Put(ctx context.Context, key, value string) error {
 // A key that a person has made more than a value, such as by giving it a title or a date, goes to the list's trash instead.
 // That needs cluster version 10.
 func (s *Store) Delete(ctx context.Context, key string) error {
+	ctx, cancel := s.withPatience(ctx)
+	defer cancel()
 	if err := s.abandoned.await(ctx, key); err != nil {
 		return storeError(err)
 	}
