@@ -3,8 +3,7 @@ package kv
 import (
 	"context"
 	"iter"
-	"maps"
-	"slices"
+	"sync"
 	"time"
 
 	"todod/httpapi/api"
@@ -34,61 +33,58 @@ type State struct {
 // followPause is how long Follow waits after an error.
 const followPause = time.Second
 
-// Follow yields the keys that begin with a prefix, and yields them again after each change, until ctx ends. A State never
-// has a part of a Commit. A put of the same value is no change. If the list is missing, deleted or renamed, it has no keys.
+// Follow yields the keys that begin with a prefix, and yields them again whenever they have changed, until ctx ends. Each turn
+// of the loop gets the newest State, so a slow loop skips those between. For every single change, use [api.Client.WatchValues].
+// A State never has a part of a Commit. A put of the same value is no change.
+//
+// If the list is missing, deleted or renamed, it has no keys.
 //
 // Follow moves on to another node if its node fails. It yields an error if no node has answered within the client's
 // patience, or if the account may no longer read the list. The error comes with the last State, which may then be out of
 // date, and Follow tries again each second.
 func (s *Store) Follow(ctx context.Context, prefix string) iter.Seq2[State, error] {
 	return func(yield func(State, error) bool) {
-		state := State{Values: map[string]string{}}
-		for {
-			isFirst := true // the caller needs the first state, even if it is empty or unchanged
-			for change, err := range s.client.WatchValues(ctx, s.list, api.WatchedValues{Prefix: prefix}) {
-				if ctx.Err() != nil {
-					return
-				}
-				state.apply(change)
-				isNews := isFirst || err != nil || len(state.Changed) > 0
-				if isNews && !yield(state, readError(err)) {
-					return
-				}
-				isFirst = false
-			}
+		ctx, cancel := context.WithCancel(ctx)
+		news := newBacklog()
+		var watcher sync.WaitGroup
+		watcher.Go(func() { s.watch(ctx, prefix, news) })
+		defer watcher.Wait()
+		defer cancel()
 
+		state := State{Values: map[string]string{}}
+		for ctx.Err() == nil {
+			isNews, err := news.take(&state)
+			if isNews {
+				if !yield(state, err) {
+					return
+				}
+				continue
+			}
 			select {
+			case <-news.arrived:
 			case <-ctx.Done():
-				return
-			case <-time.After(followPause):
 			}
 		}
 	}
 }
 
-// apply updates the values, and records which keys differ now.
-func (s *State) apply(change api.ValueChange) {
-	s.Changed = nil
+// watch adds the changes of the keys with a prefix to a backlog, until ctx ends.
+func (s *Store) watch(ctx context.Context, prefix string, news *backlog) {
+	for {
+		isFirst := true
+		for change, err := range s.client.WatchValues(ctx, s.list, api.WatchedValues{Prefix: prefix}) {
+			if err != nil {
+				news.fail(readError(err))
+				break
+			}
+			news.add(change, isFirst)
+			isFirst = false
+		}
 
-	mayBeGone := slices.Values(change.Deleted)
-	if change.Reset {
-		mayBeGone = maps.Keys(s.Values)
-	}
-	for key := range mayBeGone {
-		_, existed := s.Values[key]
-		_, stays := change.Put[key]
-		if existed && !stays {
-			delete(s.Values, key)
-			s.Changed = append(s.Changed, key)
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(followPause):
 		}
 	}
-
-	for key, put := range change.Put {
-		old, existed := s.Values[key]
-		if !existed || old != put.Value {
-			s.Values[key] = put.Value
-			s.Changed = append(s.Changed, key)
-		}
-	}
-	slices.Sort(s.Changed)
 }
