@@ -21,6 +21,28 @@ func lastSent(conn net.Conn) (ago time.Duration, known bool) {
 	return ago, known
 }
 
+// sinceLastReceived returns how long ago the kernel last received data on a TCP connection, or 0 if that is unknown.
+// The requests of the connection have waited at least that long, even if this process was paused.
+func sinceLastReceived(conn net.Conn) (ago time.Duration) {
+	withSocket(conn, func(fd int) {
+		if info, err := unix.GetsockoptTCPInfo(fd, unix.IPPROTO_TCP, unix.TCP_INFO); err == nil {
+			ago = time.Duration(info.Last_data_recv) * time.Millisecond
+		}
+	})
+	return ago
+}
+
+// hasHungUp reports whether a connection is closed, or the client has closed its side. Data may still be unread.
+func hasHungUp(conn net.Conn) bool {
+	_, closed := conn.(syscall.Conn) // withSocket calls nothing for a socket that this process has closed
+	withSocket(conn, func(fd int) {
+		fds := []unix.PollFd{{Fd: int32(fd), Events: unix.POLLRDHUP}}
+		_, _ = unix.Poll(fds, 0) // a failure leaves Revents empty
+		closed = fds[0].Revents != 0
+	})
+	return closed
+}
+
 // limitUnsent makes writes to a TCP connection wait while size bytes are unsent. The kernel may exceed that by one segment.
 // Unlike a small send buffer, it does not limit the data in flight, so a distant client loses no speed.
 func limitUnsent(conn net.Conn, size int) {

@@ -50,6 +50,9 @@ func With(req *web.Request, cmd todo.Command, options Options) (res fsm.Result, 
 		ctx = bounded
 	}
 	if options.Upload != nil { // an attachment takes several steps, each with the whole time limit
+		if err := req.CheckAbandoned(); err != nil {
+			return res, err
+		}
 		res, err = req.Server.Uploads.Attach(req.HTTP.Context(), cmd, opt, options.Upload, req.TimeLimit())
 	} else {
 		write := pending{Options: options, req: req, requested: cmd, opt: opt}
