@@ -2,6 +2,7 @@ package changes
 
 import (
 	"net/http"
+	"time"
 
 	"todod/fsm"
 	"todod/fsm/todo"
@@ -18,6 +19,7 @@ const watchDoc = "For each event, empty your copy if `reset` is set, store `put`
 	"Whatever events cannot tell exactly comes as a new load: " +
 	"an old id, a restore, a list that was deleted or renamed, or a change of more than 4 MiB.\n\n" +
 	"The stream follows the name of the list, and a missing list is empty. It ends when you lose the right to read the list.\n\n" +
+	"It also ends when its node has been cut off for about 15 s, unless `consistency` is `stale`. Continue at another node.\n\n" +
 	"A put that changes neither the value nor its `ttl` sends nothing, so an `etag` in your copy can be outdated. " +
 	"A quiet stream sends a comment every 10 s, or as `Prefer: heartbeat=N` asks."
 
@@ -88,6 +90,9 @@ func watchValues(req *web.Request) error {
 	}
 	defer leave()
 	if follows {
+		if level, _ := req.Query.Lookup("consistency"); level != string(server.Stale) {
+			stream.lastReady = stream.began
+		}
 		stream.serve(stream.follow)
 		return nil
 	}
@@ -124,6 +129,18 @@ func newValueFollower(req *web.Request, view *fsm.View, keys watchedKeys, epoch,
 		f.sentRev, f.readRev = view.Rev(), view.Rev()
 	}
 	return f
+}
+
+// isCutOff reports whether a stream of values must end, because its node has not been ready at any heartbeat for maxUnready.
+// Such a node gets no changes, and its client would keep an old copy without noticing.
+func (f *follower) isCutOff() bool {
+	if f.lastReady.IsZero() {
+		return false
+	}
+	if f.req.Server.Node.Ready() == nil {
+		f.lastReady = time.Now()
+	}
+	return time.Since(f.lastReady) > maxUnready
 }
 
 // sendUpTo sends events until the client's copy is complete and at least as new as a rev, and ends the stream.
