@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"todod/fsm/todo"
 	"todod/httpapi/api"
@@ -119,3 +120,40 @@ func TestValuesAtANodeWithoutTheStream(t *testing.T) {
 	old.want("watch app --values", nil, 4, "upgrade the nodes")
 	old.want("get ap --prefix db/", nil, 3, "!upgrade")
 }
+
+// The node ends the stream and refuses new ones for longer than --timeout, as it does without a majority. That happens twice.
+func TestWatchValuesOutlastsAnOutage(t *testing.T) {
+	h := newHousehold(t, "put app k 0")
+	var refusals atomic.Int32 // how many more streams are refused
+	cuts := make(chan context.CancelFunc, 10)
+	proxied := h.through(func(w http.ResponseWriter, r *http.Request, node http.Handler) {
+		if !strings.HasSuffix(r.URL.Path, "/watch") {
+			node.ServeHTTP(w, r)
+			return
+		}
+		if refusals.Add(-1) >= 0 {
+			waitForTimeout()
+			refuse(w, http.StatusServiceUnavailable, api.CodeNoLeader, "there is no leader")
+			return
+		}
+		ctx, cut := context.WithCancel(r.Context())
+		cuts <- cut
+		node.ServeHTTP(w, r.WithContext(ctx))
+	})
+
+	wantLines := proxied.watch("watch app --values --timeout 1s")
+	wantLines("reset", "put\tk\t0")
+	for _, value := range []string{"1", "2"} {
+		refusals.Store(3)
+		(<-cuts)()
+		wantLines("todo: no node is ready, so changes may come late; still watching")
+		h.script("put app k " + value)
+		wantLines("put\tk\t" + value)
+	}
+
+	refusals.Store(100)
+	proxied.want("watch app --values --timeout 1s", nil, 5, "no leader")
+}
+
+// waitForTimeout makes two refusals take longer than a --timeout of 1s.
+func waitForTimeout() { time.Sleep(600 * time.Millisecond) }

@@ -32,6 +32,7 @@ type WatchedValues struct {
 	// Since is the ID of a change, to get only later ones. LoadValues ignores it.
 	Since string
 	// Consistency is that of the first read at each node, as in ReadOptions. By default it needs a leader.
+	// Only with "stale" does a node keep the watch while it is cut off.
 	Consistency string
 }
 
@@ -39,7 +40,8 @@ type WatchedValues struct {
 // The caller owns what is yielded. A later change has Reset if the cluster cannot tell it otherwise, as after a restore, a rename
 // of the list or a long absence. A put that changes neither the value nor its TTL is left out, so an ETag can get outdated.
 //
-// If a node fails or is silent for five seconds, WatchValues continues at the next one. It ends with ctx or with an error.
+// If a node fails, is silent for five seconds or is cut off for about 15, WatchValues continues at the next one.
+// It ends with ctx or with an error.
 // CodeNotFound means that the caller may not read the list, and CodeVersion that all nodes are older than release 0.14.0.
 // CodeUnreachable and similar codes mean that no node answered within the client's patience.
 func (c *Client) WatchValues(ctx context.Context, list string, which WatchedValues) iter.Seq2[ValueChange, error] {

@@ -30,8 +30,8 @@ type Connection struct {
 	NeedLeader bool
 	// Moved, unless nil, is called when a node could not answer, before the next one is tried.
 	Moved func(node string, err error)
-	// NoneReady is as in api.Options.
-	NoneReady func()
+	// NoneReady and OnStream are api.Options.NoneReady and api.Options.Connected.
+	NoneReady, OnStream func()
 	// Credentials is the file with the sessions of 'todo login'.
 	Credentials string
 	// Token, unless "", is sent to the nodes of --server in place of those sessions.
@@ -115,6 +115,7 @@ func (c *Connection) Client() (*api.Client, error) {
 		NeedLeader:  c.NeedLeader,
 		Moved:       c.Moved,
 		NoneReady:   c.NoneReady,
+		Connected:   c.OnStream,
 		Tokens:      onlyNodes(secrets),
 	})
 	if err != nil {

@@ -6,8 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"iter"
 	"maps"
 	"slices"
+	"sync/atomic"
+	"time"
 	"unicode/utf8"
 
 	"github.com/spf13/cobra"
@@ -18,15 +21,29 @@ import (
 	"todod/httpapi/api"
 )
 
+// OutageNotice is what a watch prints when the whole cluster is out of service.
+const OutageNotice = "todo: no node is ready, so changes may come late; still watching"
+
+// outagePause is how long a watch waits before it asks all nodes again.
+const outagePause = time.Second
+
 // Watch is 'todo watch --values'. It prints the watched keys with their values, and then their changes. It ends after
 // limit outputs, of which the load is the first, or never if limit is 0.
-func Watch(
-	ctx context.Context, a *app.App, c *api.Client, cmd *cobra.Command, list string, watched api.WatchedValues, limit int,
-) error {
+func Watch(a *app.App, cmd *cobra.Command, list string, watched api.WatchedValues, limit int) error {
+	w := &watcher{cmd: cmd}
+	a.NoneReady = w.reportOutage
+	a.OnStream = w.onStream
+	ctx, c, tries, err := a.Connect(cmd, true) // keep watching while a node restarts
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	w.tries = tries
+
 	printed := 0
-	for change, err := range c.WatchValues(ctx, list, watched) {
+	for change, err := range w.changes(ctx, c, list, watched) {
 		if err != nil {
-			return withSharedListAdvice(ctx, a, c, list, err)
+			return tries.Explain(c, withSharedListAdvice(ctx, a, c, list, err))
 		}
 		if change.Reset && len(change.Put) == 0 {
 			hintAtMissingList(ctx, a, c, cmd, list)
@@ -45,6 +62,52 @@ func Watch(
 		}
 	}
 	return nil
+}
+
+// watcher is the state of one watch of values.
+type watcher struct {
+	cmd   *cobra.Command
+	tries *app.Tries
+
+	hasBegun bool        // a node has accepted the watch
+	inOutage atomic.Bool // the present outage has been reported
+}
+
+func (w *watcher) onStream() {
+	w.hasBegun = true
+	w.inOutage.Store(false)
+	w.tries.StopReporting() // its reports say that todo gives up after --timeout
+}
+
+// reportOutage prints OutageNotice, once in each outage.
+func (w *watcher) reportOutage() {
+	if !w.inOutage.Swap(true) {
+		fmt.Fprintln(w.cmd.ErrOrStderr(), OutageNotice)
+	}
+}
+
+// changes is api.Client.WatchValues, but once the watch has begun, it goes on after any error that waiting can cure.
+func (w *watcher) changes(
+	ctx context.Context, c *api.Client, list string, watched api.WatchedValues,
+) iter.Seq2[api.ValueChange, error] {
+	return func(yield func(api.ValueChange, error) bool) {
+		for {
+			for change, err := range c.WatchValues(ctx, list, watched) {
+				if w.hasBegun && cli.Code(err) == cli.Retry {
+					w.reportOutage()
+					break
+				}
+				if !yield(change, err) || err != nil {
+					return
+				}
+				w.inOutage.Store(false)
+				watched.Since = change.ID
+			}
+			if !cli.Sleep(ctx, outagePause) {
+				return
+			}
+		}
+	}
 }
 
 // hintAtMissingList says so if a watched list does not exist, because its name may be mistyped.
