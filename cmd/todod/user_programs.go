@@ -1,9 +1,12 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -41,7 +44,7 @@ func userTokenCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "token NAME", Short: "print a new token for a program's account",
 		Long: `token makes a token for an account of 'todod user add NAME --program', and prints it once. Run it on a machine of the cluster.
-The token ends after 180 days without use. Earlier tokens stay valid, until 'todod user reset NAME' ends them all.`,
+The token ends after 180 days without use. Earlier tokens stay valid: 'todod user tokens NAME' shows them, and can end one.`,
 		Example: "  todod user token billing --only ann/app --read-only",
 		Args:    cobra.ExactArgs(1), ValidArgsFunction: cobra.NoFileCompletions,
 	}
@@ -64,6 +67,62 @@ The token ends after 180 days without use. Earlier tokens stay valid, until 'tod
 		_, err = fmt.Fprintln(cmd.OutOrStdout(), token.Token)
 		return err
 	})
+}
+
+// userTokensCommand returns 'todod user tokens', which prints the tokens of a program's account, or ends one.
+func userTokensCommand() *cobra.Command {
+	var conn cli.Connection
+	var endID string
+	cmd := &cobra.Command{
+		Use: "tokens NAME", Short: "show the tokens of a program's account, or end one",
+		Long: `tokens shows the tokens of an account of 'todod user add NAME --program', without their secrets.
+To replace a token without an outage, make a new one with 'todod user token', give it to the program, and then end the old one.`,
+		Example: "  todod user tokens billing\n  todod user tokens billing --end 3f2a9c1d5b7e8f60",
+		Args:    cobra.ExactArgs(1), ValidArgsFunction: cobra.NoFileCompletions,
+	}
+	cmd.Flags().StringVar(&endID, "end", "", "end the token with this `ID`")
+	_ = cmd.RegisterFlagCompletionFunc("end", cobra.NoFileCompletions)
+
+	return adminCommand(cmd, &conn, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+		all, err := c.ProgramTokens(ctx, args[0])
+		if err != nil {
+			return err
+		}
+		if !cli.Typed(cmd, "end") {
+			return printProgramTokens(cmd, &conn, all)
+		}
+
+		if !slices.ContainsFunc(all.Tokens, func(t api.Credential) bool { return t.ID == endID }) {
+			missing := fmt.Errorf("%s has no token with the ID %q: leave out --end to see its tokens", args[0], endID)
+			return &cli.Error{Code: cli.NotFound, Err: missing}
+		}
+		if err := c.EndToken(ctx, endID); err != nil {
+			return err
+		}
+		return operator.PrintResult(cmd, &conn, map[string]string{"ended": endID}, "ended %s", endID)
+	})
+}
+
+// printProgramTokens prints tokens. Its table begins with the oldest one.
+func printProgramTokens(cmd *cobra.Command, conn *cli.Connection, all api.Credentials) error {
+	if conn.JSON() {
+		return cli.PrintJSON(cmd.OutOrStdout(), all)
+	}
+	slices.SortStableFunc(all.Tokens, func(a, b api.Credential) int { return a.Since.Compare(b.Since) })
+
+	rows := [][]string{{"ID", "CREATED", "LAST USED", "MAY", "LISTS"}}
+	for _, t := range all.Tokens {
+		may := "write"
+		if t.ReadOnly {
+			may = "read"
+		}
+		lists := "all"
+		if t.Lists != nil {
+			lists = cmp.Or(strings.Join(t.Lists, ", "), "none")
+		}
+		rows = append(rows, []string{t.ID, t.Since.Local().Format(time.DateTime), t.Used.Local().Format(time.DateOnly), may, lists})
+	}
+	return cli.Table(cmd.OutOrStdout(), rows)
 }
 
 // checkFullNames refuses an empty --only, and a list without its owner. A short name would mean an empty list of the program.

@@ -29,6 +29,11 @@ func (c *Client) NewProgramToken(ctx context.Context, program string, t NewCrede
 	return out, err
 }
 
+// ProgramTokens returns the tokens of a program's account. EndToken ends one of them.
+func (c *Client) ProgramTokens(ctx context.Context, program string) (Credentials, error) {
+	return get[Credentials](ctx, c, programTokensPath(program))
+}
+
 // EndProgramTokens ends all tokens of a program's account.
 func (c *Client) EndProgramTokens(ctx context.Context, program string) error {
 	return c.delete(ctx, programTokensPath(program))

@@ -11,6 +11,7 @@ import (
 	"todod/httpapi/internal/openapi"
 	"todod/httpapi/internal/problem"
 	"todod/httpapi/internal/web"
+	"todod/server"
 )
 
 var programInPath = openapi.Words{"id": {
@@ -31,6 +32,16 @@ var ProgramRoutes = []web.Route{
 		Body:  api.NewProgram{Name: "billing"},
 		Gives: api.Person{Name: "billing", Role: api.RoleProgram, Since: web.ExampleTime},
 		Fails: []api.Code{api.CodeConflict},
+	}},
+	{Method: http.MethodGet, Path: "/v1/programs/{id}/tokens", Serve: getProgramTokens, Params: web.ReadParams, About: web.About{
+		ID:    "listProgramTokens",
+		Who:   web.Admin,
+		Does:  "Read the tokens of a program's account",
+		More:  "To end one of them, send its id to `DELETE /v1/tokens/{id}`.",
+		How:   web.Reads,
+		Words: programInPath,
+		Gives: api.Credentials{Tokens: []api.Credential{phone}},
+		Fails: []api.Code{api.CodeNotFound, api.CodeConflict},
 	}},
 	{Method: http.MethodPost, Path: "/v1/programs/{id}/tokens", Serve: web.Accept(postProgramToken), About: web.About{
 		ID:    "newProgramToken",
@@ -88,6 +99,21 @@ func postProgram(req *web.Request, in *api.NewProgram) (out api.Person, err erro
 	return api.Person{Name: name, Role: api.RoleProgram, Since: time.UnixMilli(res.Time).UTC(), DisplayName: setName.Name}, err
 }
 
+// getProgramTokens lists the tokens of the program in the path.
+func getProgramTokens(req *web.Request) error {
+	name, err := nameInPath(req)
+	if err != nil {
+		return err
+	}
+	return web.ViewHandler(func(_ *web.Request, view *server.Reading) (api.Credentials, error) {
+		account, _ := view.PersonNamed(name)
+		if err := checkIsProgram(account); err != nil {
+			return api.Credentials{}, err
+		}
+		return credentialsOf(view, account.ID), nil
+	})(req)
+}
+
 // postProgramToken creates a token for the program in the path.
 func postProgramToken(req *web.Request, in *api.NewCredential) (out api.Token, err error) {
 	if !web.FromAdminSocket(req.HTTP) {
@@ -108,7 +134,7 @@ func postProgramToken(req *web.Request, in *api.NewCredential) (out api.Token, e
 	case refused && refusal.Reason == problem.Refusal(todo.NoList).Reason:
 		refusal.Detail = "a list is missing, or not shared with " + program.Name + ": let its owner run 'todo share LIST " + program.Name + "'"
 	case refused && refusal.Reason == problem.Refusal(fsm.TokensFull).Reason:
-		refusal.Detail = program.Name + " has 100 tokens already: end them all with 'todod user reset " + program.Name + "'"
+		refusal.Detail = program.Name + " has 100 tokens already: see them with 'todod user tokens " + program.Name + "', and end one"
 	}
 	return out, err
 }
@@ -125,19 +151,27 @@ func deleteProgramTokens(req *web.Request, _ *web.Nothing) (none web.Nothing, er
 
 // programOfPath returns the account that the path names. It fails unless that is a program's.
 func programOfPath(req *web.Request) (fsm.Person, error) {
-	account, err := personOfPath(req)
-	refusal, refused := errors.AsType[*problem.Error](err)
-	isMissing := refused && refusal.Reason == problem.Refusal(fsm.NoPerson).Reason
+	name, err := nameInPath(req)
+	if err != nil {
+		return fsm.Person{}, err
+	}
+	account, err := personNamed(req, name)
+	if err != nil {
+		return account, err
+	}
+	return account, checkIsProgram(account)
+}
+
+// checkIsProgram refuses an account that is missing, removed or a person's.
+func checkIsProgram(account fsm.Person) error {
 	switch {
-	case isMissing || account.Role == fsm.Dismissed:
+	case account.ID == "" || account.Role == fsm.Dismissed:
 		missing := problem.Refusal(fsm.NoPerson)
 		missing.Detail = "no program has that name: make its account with 'todod user add NAME --program'"
-		return account, missing
-	case err != nil:
-		return account, err
+		return missing
 	case account.Role != fsm.Program:
-		return account, problem.New(api.CodeConflict,
+		return problem.New(api.CodeConflict,
 			"%s is a person, who makes tokens with 'todo token': for a program, run 'todod user add NAME --program'", account.Name)
 	}
-	return account, nil
+	return nil
 }

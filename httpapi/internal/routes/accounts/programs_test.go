@@ -1,8 +1,12 @@
 package accounts
 
 import (
+	"encoding/json"
+	"slices"
 	"testing"
 
+	"todod/fsm"
+	"todod/httpapi/api"
 	"todod/httpapi/internal/apitest"
 )
 
@@ -32,6 +36,40 @@ func TestProgramGetsNoRightsOfAPerson(t *testing.T) {
 		h.Preview(code).Contains(`"name":"ann"`).Omits("billing")
 
 		h.Must("ada", "PATCH", "/v1/people/billing", `{"name":"bills"}`).Contains(`"role":"program"`)
+	})
+}
+
+// Only an admin sees and ends the tokens of a program. That needs no new rule, so it works in a cluster of version 10.
+func TestAdminEndsOneTokenOfAProgram(t *testing.T) {
+	apitest.InOldHousehold(t, 10, func(h *apitest.Household) {
+		program := fsm.Person{ID: fsm.NewID(), Name: "billing", Role: fsm.Program}
+		h.Apply(fsm.SetPerson{Person: program}.Command(fsm.Root))
+		for _, name := range []string{"old", "new"} {
+			h.Secrets[name] = name
+			token := fsm.Credential{Hash: fsm.HashSecret(name), Person: program.ID, Name: name, Token: true}
+			h.Apply(fsm.SignIn{Credential: token}.Command(fsm.Root))
+		}
+		idOf := func(who, path, name string) string {
+			var all api.Credentials
+			if err := json.Unmarshal([]byte(h.Must(who, "GET", path, "").Body), &all); err != nil {
+				h.T.Fatal(err)
+			}
+			return all.Tokens[slices.IndexFunc(all.Tokens, func(c api.Credential) bool { return c.Name == name })].ID
+		}
+
+		h.As("ann", "GET", "/v1/programs/billing/tokens", "").Want(403, "")
+		h.As("new", "GET", "/v1/programs/billing/tokens", "").Want(403, "")
+		h.As("ada", "GET", "/v1/programs/ann/tokens", "").Want(409, "")
+		old := "/v1/tokens/" + idOf("ada", "/v1/programs/billing/tokens", "old")
+		h.As("ann", "DELETE", old, "").Want(404, "")
+		h.As("new", "DELETE", old, "").Want(403, "")
+
+		h.Must("ada", "DELETE", old, "")
+		h.As("old", "GET", "/v1/lists", "").Want(401, "")
+		h.Must("new", "GET", "/v1/lists", "")
+
+		h.Must("ann", "POST", "/v1/tokens", `{"name":"phone"}`)
+		h.As("ada", "DELETE", "/v1/tokens/"+idOf("ann", "/v1/tokens", "phone"), "").Want(404, "")
 	})
 }
 
