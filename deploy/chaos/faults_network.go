@@ -25,6 +25,7 @@ func networkFaults() []kind {
 			r.net.Cut(all, all)
 			r.sleep(f.between(minCut, maxCut))
 		}},
+		{"strand-watcher", 1, "", "the node of a plain watcher is cut off, until the watcher has left it", (*run).strandWatcher},
 		{"one-way-out", 1, "", "what the leader says does not arrive", func(r *run, f fault) { r.oneWay(f, true) }},
 		{"one-way-in", 1, "", "what the others say does not reach the leader", func(r *run, f fault) { r.oneWay(f, false) }},
 		{"ring", 1, "", "each node reaches its two neighbours; with three nodes one pair is apart", (*run).ring},

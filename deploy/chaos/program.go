@@ -26,11 +26,12 @@ const (
 )
 
 // program uses package kv as a Go program would. Its goroutines share one Store. Each writes a key of its own and reads it back,
-// and all count up a pair of keys. One more follows the list through the stream of values.
+// and all count up a pair of keys. One more follows the list through the stream of values, and so do some plain watchers.
 type program struct {
 	l     *load
 	list  string
 	store atomic.Pointer[kv.Store] // has the addresses of the present members
+	plain *plainWatchers
 
 	counted, maybeCounted atomic.Int64 // the commits of the pair that were acknowledged, and those with an unknown outcome
 
@@ -42,6 +43,7 @@ type program struct {
 // runProgram writes until the load ends, and follows until check.
 func (l *load) runProgram() *program {
 	p := &program{l: l, list: fmt.Sprint("program.", l.part)}
+	p.plain = l.watchPlainly(p.list)
 	members := l.r.members()
 	p.connect(members)
 	l.done.Go(func() {
@@ -156,6 +158,7 @@ func (p *program) countUp(ctx context.Context) {
 	switch {
 	case err == nil:
 		p.counted.Add(1)
+		p.plain.committed(countOf(value)+1, time.Now())
 	case errors.Is(err, kv.ErrUnknownOutcome):
 		p.maybeCounted.Add(1)
 	case !errors.Is(err, kv.ErrChanged):
