@@ -26,6 +26,7 @@ func runAgainst(t *testing.T, answers map[string]string, args ...string) (out st
 		}
 		w.Header().Set("Todod-Cluster-Version", fmt.Sprint(todo.MinVersion))
 		w.Header().Set("Content-Type", "application/json")
+		w.Header().Set("Todod-Index", "1")
 		if !known || r.URL.Query().Get("filter") == "open & due<today+1" {
 			body = "{}"
 		}
@@ -71,6 +72,7 @@ func TestRefusalOfAnOldClusterIsExplained(t *testing.T) {
 			w.Header().Set("Todod-Cluster-Version", fmt.Sprint(version))
 			if r.URL.Path == "/v1/lists" {
 				w.Header().Set("Content-Type", "application/json")
+				w.Header().Set("Todod-Index", "1")
 				fmt.Fprint(w, "{}")
 				return
 			}

@@ -15,6 +15,7 @@ import (
 func TestBackupsStayOffTerminals(t *testing.T) {
 	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/octet-stream")
+		w.Header().Set("Todod-Index", "1")
 		_, _ = io.WriteString(w, "binary\x00\n")
 	}))
 	defer node.Close()

@@ -53,6 +53,7 @@ func TestRestoreWithoutAnAnswerSaysWhatToDo(t *testing.T) {
 			panic(http.ErrAbortHandler) // closes the connection
 		}
 		w.Header().Set("Content-Type", "application/json")
+		w.Header().Set("Todod-Index", "1")
 		fmt.Fprint(w, "{}")
 	}))
 	defer node.Close()

@@ -26,6 +26,7 @@ func TestClockCommand(t *testing.T) {
 			w.Header().Set("Content-Type", "application/json")
 			if r.Method == http.MethodPost && r.URL.Path == "/v1/cluster/clock/set-back" {
 				setBack.Store(true)
+				w.WriteHeader(http.StatusNoContent)
 			}
 			_, _ = io.WriteString(w, c.answer)
 		}))

@@ -186,7 +186,7 @@ func (b *optionBench) startRecorder(adminSocket string) {
 	reads.Handle("/", proxy)
 	reads.HandleFunc("/v1/cluster/clock", func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
-		fmt.Fprint(w, `{"ahead_ms":60000}`)
+		fmt.Fprint(w, `{"time":"2027-02-10T12:00:00Z","ahead_ms":60000}`)
 	})
 	b.recorder = &clitest.WriteRecorder{Node: reads}
 

@@ -100,6 +100,9 @@ func TestJoinThatTimesOutSaysThatTheNodeGoesOn(t *testing.T) {
 		if r.URL.Path == "/readyz" {
 			w.WriteHeader(http.StatusServiceUnavailable)
 		}
+		if r.Method == http.MethodPost {
+			w.WriteHeader(http.StatusNoContent)
+		}
 		fmt.Fprint(w, `{"id":"n2","state":"joining"}`)
 	}))
 	defer node.Close()

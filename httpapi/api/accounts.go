@@ -90,7 +90,7 @@ type PageToken struct {
 	Ends  time.Time `json:"ends"`
 }
 
-// Credential is one of the caller's sessions or tokens.
+// Credential is a session or a token.
 type Credential struct {
 	ID       string     `json:"id"`
 	Name     string     `json:"name"`
@@ -245,7 +245,7 @@ func (c *Client) NewToken(ctx context.Context, t NewCredential) (out Token, err 
 	return out, err
 }
 
-// EndToken ends a session or token by its ID.
+// EndToken ends a session or token by its ID. An admin may also end a token of a program's account.
 func (c *Client) EndToken(ctx context.Context, id string) error {
 	return c.delete(ctx, "/v1/tokens/"+url.PathEscape(id))
 }
@@ -262,13 +262,14 @@ func (c *Client) Share(ctx context.Context, list, person, may string) error {
 		path:       listPath(list) + "/shares/" + url.PathEscape(person),
 		jsonBody:   May{may},
 		idempotent: true,
-	}, nil)
+	}, new(rawAnswer))
 	return err
 }
 
 // Unshare revokes a person's access to a list.
 func (c *Client) Unshare(ctx context.Context, list, person string) error {
-	return c.delete(ctx, listPath(list)+"/shares/"+url.PathEscape(person))
+	_, err := c.do(ctx, call{method: http.MethodDelete, path: listPath(list) + "/shares/" + url.PathEscape(person)}, new(rawAnswer))
+	return err
 }
 
 func (c *Client) delete(ctx context.Context, path string) error {

@@ -24,7 +24,8 @@ func (n preparingNode) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 	select {
 	case <-time.After(time.Until(at)):
-		return &http.Response{StatusCode: http.StatusOK, Body: io.NopCloser(strings.NewReader("backup")), Request: r}, nil
+		header := http.Header{"Todod-Index": {"1"}}
+		return &http.Response{StatusCode: http.StatusOK, Header: header, Body: io.NopCloser(strings.NewReader("backup")), Request: r}, nil
 	case <-r.Context().Done():
 		return nil, r.Context().Err()
 	}

@@ -37,7 +37,7 @@ func (c *Client) probe(ctx context.Context, path string) error {
 	ctx, cancel := c.withPatience(ctx)
 	defer cancel()
 	req := call{method: http.MethodGet, path: path, idempotent: true}
-	if _, err := c.tryNode(ctx, c.nodes[c.preferredNode.Load()], req, nil, nil); err != nil {
+	if _, err := c.tryNode(ctx, c.nodes[c.preferredNode.Load()], req, nil, new(probeAnswer)); err != nil {
 		return err
 	}
 	return nil

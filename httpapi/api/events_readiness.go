@@ -83,6 +83,6 @@ func (c *Client) awaitBetterNode(ctx context.Context, node string) int {
 func (c *Client) askReady(ctx context.Context, node string) *Error {
 	ctx, cancel := context.WithTimeout(ctx, readyEvery)
 	defer cancel()
-	_, err := c.tryNode(ctx, node, call{method: http.MethodGet, path: "/readyz"}, nil, nil)
+	_, err := c.tryNode(ctx, node, call{method: http.MethodGet, path: "/readyz"}, nil, new(probeAnswer))
 	return err
 }

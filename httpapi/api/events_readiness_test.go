@@ -5,6 +5,7 @@ import (
 	"io"
 	"net/http"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -21,7 +22,7 @@ type quietNodes struct {
 func (q *quietNodes) RoundTrip(r *http.Request) (*http.Response, error) {
 	if r.URL.Path == "/readyz" {
 		status := q.status(r.URL.Hostname(), int(time.Since(q.began).Seconds()))
-		return &http.Response{StatusCode: status, Body: http.NoBody}, nil
+		return &http.Response{StatusCode: status, Body: io.NopCloser(strings.NewReader("OK"))}, nil
 	}
 
 	q.streams = append(q.streams, r.URL.Hostname()+r.Header.Get("Last-Event-ID"))

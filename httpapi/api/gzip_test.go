@@ -15,6 +15,7 @@ func TestClientAcceptsCompression(t *testing.T) {
 			t.Errorf("Accept-Encoding is %q", r.Header.Get("Accept-Encoding"))
 		}
 		w.Header().Set("Content-Type", "application/json")
+		w.Header().Set("Todod-Index", "42")
 		w.Header().Set("Content-Encoding", "gzip")
 		w.Header().Set("ETag", `"7.42-gzip"`)
 		z := gzip.NewWriter(w)

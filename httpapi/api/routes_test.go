@@ -24,8 +24,12 @@ func TestRequests(t *testing.T) {
 				got += " " + h + ":" + v
 			}
 		}
-		w.Header().Set("Content-Type", "application/json")
-		io.WriteString(w, "{}")
+		w.Header().Set("Todod-Index", "1")
+		if r.URL.Path == "/v1/backup" || !strings.HasPrefix(r.URL.Path, "/v1/") {
+			io.WriteString(w, "OK")
+		} else {
+			w.WriteHeader(http.StatusNoContent)
+		}
 	})
 	c, ctx := client(t, Options{}, addr), t.Context()
 	no, title, empty := false, "Doc", ""
@@ -154,6 +158,7 @@ func TestPages(t *testing.T) {
 	g := newFakeGroup()
 	addr := g.serve(t, func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
+		w.Header().Set("Todod-Index", "1")
 		switch r.URL.Query().Get("cursor") {
 		case "":
 			io.WriteString(w, `{"entries":[{"id":1},{"id":2}],"next":"empty"}`)

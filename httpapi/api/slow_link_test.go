@@ -33,7 +33,8 @@ func (n slowCluster) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 	select {
 	case <-time.After(time.Until(at)):
-		return &http.Response{StatusCode: http.StatusOK, Header: http.Header{"Content-Type": {"application/json"}}, Body: io.NopCloser(strings.NewReader("{}"))}, nil
+		header := http.Header{"Content-Type": {"application/json"}, "Todod-Index": {"1"}}
+		return &http.Response{StatusCode: http.StatusOK, Header: header, Body: io.NopCloser(strings.NewReader("{}"))}, nil
 	case <-r.Context().Done():
 		return nil, r.Context().Err()
 	}

@@ -65,6 +65,7 @@ func TestExport(t *testing.T) {
 		w.Header().Set("Todod-Index", "9")
 		io.WriteString(w, r.RequestURI+" "+r.Header.Get("Todod-Min-Index"))
 	}, func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Todod-Index", "9")
 		io.WriteString(w, "half a fi")
 		w.(http.Flusher).Flush()
 		panic(http.ErrAbortHandler)
@@ -114,6 +115,7 @@ func TestTransfersPassOverHungNode(t *testing.T) {
 		if r.Method == http.MethodPost {
 			w.Header().Set("Content-Type", "application/json")
 		}
+		w.Header().Set("Todod-Index", "1")
 		io.WriteString(w, "{}")
 	})
 	for name, transfer := range map[string]func(c *Client) error{

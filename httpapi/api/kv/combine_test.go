@@ -55,13 +55,13 @@ func (n *slowNode) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 
 	w := httptest.NewRecorder()
+	w.Header().Set("Todod-Index", "1")
 	switch {
 	case r.Method != http.MethodGet:
 		w.WriteHeader(http.StatusNoContent)
 	case r.URL.Query().Has("key"):
 		w.WriteHeader(http.StatusBadRequest)
 	default:
-		w.Header().Set("Todod-Index", "1")
 		w.Header().Set("ETag", `"1.1"`)
 		io.WriteString(w, path.Base(r.URL.Path))
 	}

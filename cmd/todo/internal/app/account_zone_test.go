@@ -18,6 +18,7 @@ func TestUseAccountZone(t *testing.T) {
 	answers := make(chan string, 1)
 	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
+		w.Header().Set("Todod-Index", "1")
 		fmt.Fprint(w, <-answers)
 	}))
 	defer node.Close()

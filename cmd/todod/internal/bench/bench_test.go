@@ -55,6 +55,7 @@ func TestBenchAudit(t *testing.T) {
 		}}
 		s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			w.Header().Set("Content-Type", "application/json")
+			w.Header().Set("Todod-Index", "1")
 			_ = json.NewEncoder(w).Encode(api.FoundEntries{Entries: test.stored})
 		}))
 		c, err := api.NewClient([]string{strings.TrimPrefix(s.URL, "http://")}, api.Options{})

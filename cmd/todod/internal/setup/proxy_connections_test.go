@@ -45,6 +45,8 @@ func TestProxyConnections_Slow(t *testing.T) {
 		l.checkRefusedUploads(start)
 		l.checkNewConnections(start)
 		l.checkConditionalWrites(start)
+		l.checkEveryCall(start)
+		l.checkOldTries(start)
 	}
 	t.Run("Debian's nginx", func(t *testing.T) {
 		l.nginx = debianNginx(t)

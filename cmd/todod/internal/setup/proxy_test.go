@@ -27,13 +27,16 @@ import (
 	"todod/httpapi/api"
 )
 
+const labPassword = "correct horse battery staple"
+
 // proxyLab is a cluster with accounts, and two relays to its first node that stand in for the upstreams of nginx.
 type proxyLab struct {
 	t       *testing.T
 	ctx     context.Context
 	dir     string
 	nginx   string // the program
-	node    string // address
+	first   *localnode.Node
+	node    string // address of the first node
 	second  string // address of another node
 	session string // of the admin ann
 	client  *http.Client
@@ -77,12 +80,12 @@ func newProxyLab(t *testing.T, todod string) *proxyLab {
 	}
 	l.check(err)
 	l.check(localnode.Until(ctx, func() error { return hasKeys(ctx, nodes[0]) }))
-	l.node, l.second = nodes[0].HTTP, nodes[1].HTTP
+	l.first, l.node, l.second = nodes[0], nodes[0].HTTP, nodes[1].HTTP
 
 	link, err := nodes[0].Client().AddPerson(ctx, api.NewPerson{Name: "ann"})
 	l.check(err)
 	_, code, _ := strings.Cut(link.Link, "#")
-	_, l.session, err = nodes[0].Client().Welcome(ctx, api.Welcome{Code: code, Password: "correct horse battery staple"})
+	_, l.session, err = nodes[0].Client().Welcome(ctx, api.Welcome{Code: code, Password: labPassword})
 	l.check(err)
 
 	l.makeCertificate()
