@@ -68,7 +68,7 @@ func (p *WriteRecorder) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	body, _ := io.ReadAll(r.Body)
 	keyLength := len(r.Header.Get("Idempotency-Key")) // a client's own keys are random
 	p.mu.Lock()
-	p.first = cmp.Or(p.first, fmt.Sprintln(r.Method, r.URL, r.Header["If-Match"], keyLength, string(body)))
+	p.first = cmp.Or(p.first, fmt.Sprintln(r.Method, r.URL, r.Header["If-Match"], r.Header["If-None-Match"], keyLength, string(body)))
 	p.mu.Unlock()
 
 	w.Header().Set("Content-Type", "application/problem+json")
