@@ -229,6 +229,7 @@ var goldenSteps = []func(n *node){
 	goldenAnchors, goldenReplayedReminder, goldenIdleToken, goldenAuditedMembers, goldenFullHistory, goldenLifetimes,
 	goldenSkippedRevs, goldenBriefRecords, goldenPurgingDelete,
 	goldenValueLists, goldenVersion10,
+	goldenListKinds,
 }
 
 // goldenHistory applies a command of every type and version that this release proposes.

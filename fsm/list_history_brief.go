@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"runtime/debug"
 	"slices"
 
 	"todod/fsm/internal/rule"
@@ -12,6 +13,7 @@ import (
 // the texts from the rows of tabChange, for as long as those are kept. Brief records of very many keys could still fill the
 // history. So once it is half full, a busy key gets none. A program that combines its puts asks
 // for no results, and none of its callers can undo one. In a list of values, its busy keys never get a record.
+// In both cases, a put by another account than that of the newest record gets one.
 
 const (
 	// youngValue is the age in ms below which a value is replaced with a brief record.
@@ -47,6 +49,37 @@ func (r *Replica) omitsBusyKeys(cmd *todo.Command, listNum uint64) bool {
 	holdsValues := func(l todo.List) bool { return l.Num == listNum && l.More.Get().Values }
 	isCombined := cmd.Minimal && cmd.Batch
 	return isCombined && r.follows(rule.BusyValues) && slices.ContainsFunc(r.txn.Lists, holdsValues)
+}
+
+// namesSetter reports whether the history names the account of a put without a new record. next is the result of nextTrace.
+func (r *Replica) namesSetter(next storedTrace, who string) bool {
+	if who == "" || !r.follows(rule.LastSetters) { // without accounts, no record names anybody
+		return true
+	}
+	newest, ok := r.rows().linkedTrace(tracePlace{next.previousRev, next.listNum, next.entryID})
+	if !ok { // nextTrace has found it in tabHistory
+		key := historyKey(next.listNum, next.entryID, next.count-1)
+		newest = r.rows().traceByEntry(key, r.rows().Get(key))
+	}
+	return authorOf(newest.body) == who
+}
+
+// UnrecordedPut returns the put that gave a busy key its present value, if the history has no record of it. newest is the
+// first change that History returns. The put names its account for as long as its event is kept.
+func (v *View) UnrecordedPut(list string, id uint64, newest *Trace) (put Trace, ok bool) {
+	defer v.guard(debug.SetPanicOnFault(true))
+	e, ok := v.rows.entry(v.list(list).Num, id)
+	if !ok || !e.IsPlainValue() || newest.Kind == todo.Add || newest.Rev == e.Rev {
+		return put, false
+	}
+
+	put = Trace{Count: newest.Count + 1, Rev: e.Rev, At: e.Updated, Kind: todo.Patch}
+	setNotes(&put.Trace, oldTextGone, e.More.Get().Notes)
+	if row := v.rows.Get(numKey(tabChange, e.Rev)); row != nil {
+		put.Who = decodeChange(e.Rev, row).By
+		v.viewer.nameTrace(&put.Trace)
+	}
+	return put, true
 }
 
 func isBrief(t *todo.Trace) bool {

@@ -36,9 +36,26 @@ func (r *Replica) CountEntries() (entries, values uint64) {
 }
 
 // changesMark reports whether a PatchList sets or clears the mark of a list of values, which only the owner may.
+// Any writer may decide an undecided list, because their first entry would do so too.
 func (a *actor) changesMark(op *todo.Op) bool {
 	fields := op.ListFields
-	return fields.Set2&todo.ListValues != 0 && fields.Values != a.rows.list(op.List).More.Get().Values
+	if fields.Set2&todo.ListValues == 0 {
+		return false
+	}
+	more := a.rows.list(op.List).More.Get()
+	return fields.Values != more.Values && !more.Undecided
+}
+
+// MeansShared reports whether a program has no list of a name, but a share with that short name.
+func (v *View) MeansShared(list string) bool {
+	defer v.guard(debug.SetPanicOnFault(true))
+	if !v.HasAccounts() || v.list(list).Num != noList || !v.rows.isProgram(v.viewer.id) {
+		return false
+	}
+	return slices.ContainsFunc(v.rows.sharedWith(v.viewer.id), func(shared todo.List) bool {
+		_, name := v.viewer.owner(shared.Name)
+		return name == list
+	})
 }
 
 // hidesSharedList reports whether the changes in r.txn give a program a list with the name of one that is shared with it.

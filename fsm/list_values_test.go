@@ -53,6 +53,9 @@ func (g *randomLog) checkValueLists(res Result) {
 
 	v.rows.Scan(string(tabList), prefixEnd(string(tabList)), func(key string, payload []byte) bool {
 		list := decodeList(trimTable(key), payload)
+		if more := list.More.Get(); more.Undecided && !more.Values && list.Entries > 0 {
+			g.t.Fatalf("entry %d: the list %d has to-dos, and is still undecided", len(g.log), list.Num)
+		}
 		if list.More.Get().Values {
 			g.valueLists[list.Num] = true
 		} else if hadMark[list.Num] {
@@ -76,8 +79,8 @@ func (g *randomLog) checkValueLists(res Result) {
 	}
 }
 
-func TestOnlyAValueMarksTheListThatItCreates(t *testing.T) {
-	n := newCurrentNode(t)
+func TestAtVersion10OnlyAValueMarksTheListThatItCreates(t *testing.T) {
+	n := nodeAt(t, 10)
 	keyedToDo := valueOp("keyed", "milk", "", 0)
 	keyedToDo.MarkToDo()
 
@@ -102,6 +105,7 @@ func TestOnlyAValueMarksTheListThatItCreates(t *testing.T) {
 	old.wantMark("app", false)
 }
 
+// From version 11, a value refuses what would make it a to-do. In version 10, that clears the mark too.
 func TestEveryToDoClearsTheMark(t *testing.T) {
 	patch := func(set todo.FieldSet, more todo.More) todo.Op {
 		return todo.Op{Kind: todo.Patch, List: "app", ID: 2, Fields: todo.Fields{Set: set, More: &more}}
@@ -113,13 +117,15 @@ func TestEveryToDoClearsTheMark(t *testing.T) {
 	for name, c := range map[string]struct {
 		op       todo.Op
 		keepMark bool
+		refused  bool // from version 11
 	}{
 		"an add":              {op: addOp("app", "milk")},
 		"a key as the title":  {op: keyedToDo},
-		"a new title":         {op: titleOp("app", 2, "Renew it")},
-		"a start":             {op: patch(todo.FieldStart, todo.More{Start: "2040-01-01"})},
-		"a priority":          {op: patch(todo.FieldPriority, todo.More{Priority: 1})},
-		"a comment":           {op: commentOp("app", 2, "why?")},
+		"a new title":         {op: titleOp("app", 2, "Renew it"), refused: true},
+		"a start":             {op: patch(todo.FieldStart, todo.More{Start: "2040-01-01"}), refused: true},
+		"a priority":          {op: patch(todo.FieldPriority, todo.More{Priority: 1}), refused: true},
+		"a comment":           {op: commentOp("app", 2, "why?"), refused: true},
+		"a subtask":           {op: subtaskOfValue("app", 2), refused: true},
 		"a move":              {op: moveToListOp("home", 1, "app")},
 		"a copy":              {op: todo.Op{Kind: todo.Copy, List: "home", ID: 1, To: "app"}},
 		"a restore":           {op: untrashOp("app", 1)},
@@ -131,14 +137,21 @@ func TestEveryToDoClearsTheMark(t *testing.T) {
 		"a delete": {op: deleteOp("app", 2), keepMark: true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			n := newCurrentNode(t)
-			n.want(todo.OK, todoCommand(addOp("home", "bread")))
-			n.want(todo.OK, todoCommand(addOp("app", "old"), valueOp("app", "k", "v", 0)))
-			n.want(todo.OK, todoCommand(deleteOp("app", 1)))
-			n.want(todo.OK, todoCommand(markOp("app", true)))
+			for _, version := range []uint64{10, 11} {
+				n := nodeAt(t, version)
+				n.want(todo.OK, todoCommand(addOp("home", "bread")))
+				n.want(todo.OK, todoCommand(addOp("app", "old"), valueOp("app", "k", "v", 0)))
+				n.want(todo.OK, todoCommand(deleteOp("app", 1)))
+				n.want(todo.OK, todoCommand(markOp("app", true)))
 
-			n.want(todo.OK, todoCommand(c.op))
-			n.wantMark("app", c.keepMark)
+				if c.refused && version == 11 {
+					n.want(todo.OnlyValues, todoCommand(c.op))
+					n.wantMark("app", true)
+					continue
+				}
+				n.want(todo.OK, todoCommand(c.op))
+				n.wantMark("app", c.keepMark)
+			}
 		})
 	}
 }
@@ -179,6 +192,7 @@ func TestNoMarkHidesAToDo(t *testing.T) {
 func TestOnlyTheOwnerChangesTheMark(t *testing.T) {
 	n := newCurrentNode(t)
 	n.addPeople("ann", "eve")
+	n.want(todo.OK, as("ann", addOp("app", "bread"), deleteOp("app", 1)))
 	n.want(todo.OK, as("ann", shareOp("app", "eve", todo.Write)))
 	n.want(NotOwnersMark, as("eve", markOp("ann/app", true)))
 	marked := n.want(todo.OK, as("ann", markOp("app", true)))

@@ -44,8 +44,8 @@ func (n *node) wantExpiring(list string, want ...string) {
 func goldenLifetimes(n *node) {
 	n.addPeople("val")
 	goldenRenewals(n)
-	goldenToDosNeverExpire(n)
-	goldenTravellingValues(n)
+	atVersion10(n, goldenToDosNeverExpire)
+	atVersion10(n, goldenTravellingValues)
 }
 
 // goldenRenewals puts a value with a TTL twice, for the golden log. The second put renews the TTL. An Expire, which

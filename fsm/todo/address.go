@@ -49,7 +49,7 @@ func (tx *Txn) addList(op *Op, rev uint64) (Item, Code) {
 	}
 
 	tx.createIfMissing(&list)
-	more := tx.setListFields(&list, op.ListFields, ListMore{Address: list.More.Get().Address})
+	more := tx.setListFields(&list, op.ListFields, list.More.Get())
 	if address == op.List {
 		more.Address = "" // the name is the default address, which is not stored
 	} else if address != "" {

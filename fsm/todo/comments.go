@@ -158,6 +158,9 @@ func (tx *Txn) comment(op *Op, list List, old Entry, now int64, rev uint64) (Ite
 	e.Rev = rev
 	e.Updated = now
 	e.More = old.More.withThread(thread)
+	if code := tx.checkValuesStay(&list, &e, &old); code != OK {
+		return item, code
+	}
 	list.Rev = rev
 	tx.setEntry(list.Num, e, old, wasInList)
 	tx.setList(list)

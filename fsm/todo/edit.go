@@ -43,6 +43,9 @@ func (tx *Txn) add(op *Op, now int64, rev uint64) (Item, Code) {
 	if code := tx.checkResolvedParent(&list, &e, nil, parentUID); code != OK {
 		return tx.conflictItem(code, Item{}, &list, &e), code
 	}
+	if code := tx.checkValuesStay(&list, &e, &Entry{}); code != OK {
+		return Item{}, code
+	}
 
 	tx.setList(list)
 	tx.setEntry(list.Num, e, Entry{}, newInList)
@@ -68,6 +71,9 @@ func Added(e Entry, f *Fields) Entry {
 // The node that received the request has computed op.Next and op.Derived beforehand. Outdated makes it do so again.
 func (tx *Txn) change(op *Op, list List, old Entry, now int64, rev uint64) (Item, Code) {
 	e := Changed(op, &old, now)
+	if op.isMeantAsValue() && tx.follows(rule.PutsKeepTitles) {
+		e.Title = old.Title
+	}
 	e.More = tx.withSentZone(op, &list, &old, &e)
 	item := Item{Kind: op.Kind, List: op.List, Entry: old}
 	if tx.unplanned && tx.needsPlan(op, &old, &e) {
@@ -118,6 +124,9 @@ func (tx *Txn) change(op *Op, list List, old Entry, now int64, rev uint64) (Item
 
 	if code := tx.checkResolvedParent(&list, &e, &old, parentUID); code != OK {
 		return tx.conflictItem(code, item, &list, &e), code
+	}
+	if code := tx.checkValuesStay(&list, &e, &old); code != OK {
+		return item, code
 	}
 	if list.UID(&e) != list.UID(&old) {
 		if code := tx.renameUID(&list, &e, &old, now, rev); code != OK {

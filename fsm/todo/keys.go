@@ -114,6 +114,25 @@ func (tx *Txn) byKey(op *Op, now int64, rev uint64) (Item, Code) {
 	return op.onMissing(Item{}, NoEntry)
 }
 
+// IsStoreStep reports whether the operation is one that a key-value store has: the put of a value, a check, or a delete by key.
+func (op *Op) IsStoreStep() bool {
+	return op.isMeantAsValue() || op.Kind == Check || op.Kind == Delete && op.Key != ""
+}
+
+// usesFormerName reports whether a step of a store names a list that has another name now. Its keys must not count as
+// missing, and a put must not create a new list, because either would free every lock.
+func (tx *Txn) usesFormerName(op *Op) bool {
+	if !tx.follows(rule.FormerNamesStay) || !op.IsStoreStep() {
+		return false
+	}
+	name := tx.list(op.List)
+	was := name.More.Get().Was
+	if name.exists() || was == 0 {
+		return false
+	}
+	return tx.list(tx.nameOf(was)).Num == was // else it was deleted since
+}
+
 // entryByUID returns the entry of a list that has a UID. It ignores the entry with ID except.
 func (tx *Txn) entryByUID(list *List, uid string, except uint64) (Entry, bool) {
 	if !list.exists() {

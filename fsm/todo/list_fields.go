@@ -85,6 +85,9 @@ func (f *ListFields) set(m ListMore) ListMore {
 			row.copy(&m, &f.ListMore)
 		}
 	}
+	if f != nil && f.Set2&ListValues != 0 {
+		m.Undecided = false
+	}
 	return m
 }
 

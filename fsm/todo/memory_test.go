@@ -65,6 +65,16 @@ func (m *memory) Waiting(num uint64, uid string) (ids []uint64) {
 	return ids
 }
 
+func (m *memory) Expiring(num uint64, limit int) (ids []uint64) {
+	for key, e := range m.entries {
+		if key.num == num && e.More.Get().TTL != 0 {
+			ids = append(ids, key.id)
+		}
+	}
+	slices.Sort(ids)
+	return ids[:min(len(ids), limit)]
+}
+
 func (m *memory) Addressed(address string) (name string) {
 	for _, l := range m.lists {
 		if l.More.Get().Address == address {

@@ -13,7 +13,6 @@ func (tx *Txn) deletePermanently(list List, e Entry, now int64, rev uint64) Code
 }
 
 // withoutPurgeOfToDo returns a Delete with Op.Purge as it is if it names a value, and else one that uses the trash.
-// Outside a list of values, an entry without notes counts as a to-do, because a person may have used its key as the title.
 func (tx *Txn) withoutPurgeOfToDo(op *Op) *Op {
 	list := tx.list(op.List)
 	if !list.exists() {
@@ -30,13 +29,18 @@ func (tx *Txn) withoutPurgeOfToDo(op *Op) *Op {
 		return op
 	}
 
-	isOnlyTitle := e.More.Get().Notes == "" && !list.More.Get().Values
-	if e.IsPlainValue() && tx.isValue(list.Num, &e) && !isOnlyTitle {
+	if list.HoldsValue(&e) && tx.isValue(list.Num, &e) {
 		return op
 	}
 	toTrash := *op
 	toTrash.Purge = false
 	return &toTrash
+}
+
+// HoldsValue reports whether the deletion of values may destroy an entry of the list, provided that it has no subtasks.
+// Outside a list of values, an entry without notes counts as a to-do, because a person may have used its key as the title.
+func (l *List) HoldsValue(e *Entry) bool {
+	return e.IsPlainValue() && (l.More.Get().Values || e.More.Get().Notes != "")
 }
 
 // isDeleteAndPurge reports whether the command only deletes one entry, and purges it.

@@ -96,7 +96,7 @@ func TestDerivedNeedsALaterVersionInAnAdd(t *testing.T) {
 
 // Each field of a list that a client can set has a row in ListTable. A read-only field has none.
 func TestEveryListFieldHasARow(t *testing.T) {
-	readOnly := []string{"Address", "Deleted", "Was", "Former"}
+	readOnly := []string{"Address", "Deleted", "Was", "Former", "Undecided"}
 	var m ListMore
 	for _, field := range reflect.VisibleFields(reflect.TypeOf(m)) {
 		value := reflect.ValueOf(&m).Elem().FieldByIndex(field.Index).Addr().Interface()

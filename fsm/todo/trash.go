@@ -100,6 +100,9 @@ func (tx *Txn) untrash(op *Op, now int64, rev uint64) (Item, Code) {
 	if code != OK {
 		return result, code
 	}
+	if tx.lifetimeEnded(&t, t.Entry) {
+		return result, LifetimeEnded
+	}
 
 	subtaskIDs := tx.deletedWith(list.Num, &t)
 	if tx.exceedsBatch(len(subtaskIDs)) {
@@ -190,11 +193,18 @@ func (tx *Txn) checkRestored(list *List, item Item) (Item, Code) {
 // purge deletes an entry in the trash permanently, with the subtasks that were deleted with it. The list does not change.
 func (tx *Txn) purge(op *Op) (Item, Code) {
 	list, t, item, code := tx.findInTrash(op)
+	hasSkippedTrash := code == NotInTrash && t.Kind == Deleted && t.Entry.MayExpire() // by an earlier Delete of the command
+	if hasSkippedTrash && tx.follows(rule.EndedLifetimes) {
+		return Item{Kind: Purge, List: op.List, Entry: t.Entry, Changed: true}, OK
+	}
 	if code != OK {
 		return item, code
 	}
 	subtaskIDs := tx.deletedWith(list.Num, &t)
 	tx.dropTrash(list.Num, t, rowPurged)
+	if i, ok := tx.entryIndex[entryKey{list.Num, t.Entry.ID}]; ok { // the same command has deleted it
+		tx.Entries[i].KeyPurged = list.HoldsValue(&t.Entry) || t.Entry.MayExpire()
+	}
 	for _, id := range subtaskIDs {
 		child, _ := tx.trashed(list.Num, id)
 		tx.dropTrash(list.Num, child, rowPurged)

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"fmt"
 	"strings"
+
+	"todod/fsm/internal/rule"
 )
 
 // TrashPrefix begins the names of lists in the trash. No request can name them. Such a list keeps its internal number, so its
@@ -50,7 +52,7 @@ func (tx *Txn) deleteList(op *Op, now int64, rev uint64) (Item, Code) {
 
 // untrashList restores a deleted list under its old name or an unused one. It reads the trash as it was before the
 // command, so it must be the only operation. Check enforces that.
-func (tx *Txn) untrashList(op *Op, rev uint64) (Item, Code) {
+func (tx *Txn) untrashList(op *Op, now int64, rev uint64) (Item, Code) {
 	list := tx.view.TrashedList(op.List)
 	if !list.exists() {
 		return Item{}, NoTrashedList
@@ -81,11 +83,15 @@ func (tx *Txn) untrashList(op *Op, rev uint64) (Item, Code) {
 		more.Address = address
 	}
 
+	hadSuccessor := target.LastID > list.LastID // another list has had entries under the name, and perhaps its locks
 	list.Name = target.Name
 	list.LastID = max(list.LastID, target.LastID) // no ID is used twice under one name
 	list.Rev = rev
 	list.More = more.orNil()
 	tx.setList(list)
+	if hadSuccessor && tx.follows(rule.EndedLifetimes) {
+		tx.endLifetimes(&list, now, rev)
+	}
 	return Item{Kind: UntrashList, List: list.Name, Entry: Entry{Rev: rev}, Changed: true}, OK
 }
 
@@ -121,7 +127,7 @@ func (tx *Txn) undoWholeList(items []Item, undoneRev uint64, now int64, rev uint
 		if tx.view.TrashedList(op.List).Rev != undoneRev { // the last deleted list of the name is gone, or is another one
 			return item, UndoExpired, true
 		}
-		item, code = tx.untrashList(op, rev)
+		item, code = tx.untrashList(op, now, rev)
 	case UntrashList, AddList:
 		if tx.list(op.List).Rev != undoneRev { // the list was changed since
 			return item, UndoConflict, true

@@ -211,6 +211,10 @@ func (tx *Txn) undoFields(change *netChange, now int64, rev uint64) {
 	if e.Same(&old) { // the rev had no net effect on the entry
 		return
 	}
+	change.skipReason = tx.checkValuesStay(&list, &e, &old)
+	if change.skipped() {
+		return
+	}
 
 	e.Rev, e.Updated = rev, now
 	list.Rev = rev

@@ -244,6 +244,9 @@ func (tx *Txn) checkUndo(change *netChange, rev uint64) (Item, Code) {
 	if !ok || t.Erased() || !tx.unchangedSince(listNum, change.id, t.Rev, rev) {
 		return item, UndoExpired
 	}
+	if tx.lifetimeEnded(&t, change.trace.revert(t.Entry)) {
+		return item, LifetimeEnded
+	}
 	change.trashed = t
 	return item, OK
 }

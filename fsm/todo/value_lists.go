@@ -6,8 +6,8 @@ import (
 	"todod/fsm/internal/rule"
 )
 
-// A list of values has the mark ListMore.Values, and views of several lists skip it. The put of a value sets the mark if it
-// creates the list, and so may the owner. A marked list never holds a to-do: the command that brings one clears the mark.
+// A list of values has the mark ListMore.Values, and views of several lists skip it. Its first entry sets the mark (list_kind.go),
+// and so may the owner. A marked list never holds a to-do: the command that brings one clears the mark.
 
 // ValueListsSince is the cluster version that the mark needs.
 const ValueListsSince = uint64(rule.ListsOfValues)
@@ -37,8 +37,8 @@ func (op *Op) isMeantAsValue() bool {
 	return op.putsValue() && (op.Fields.Set&FieldTTL == 0 || op.setsTTL())
 }
 
-// noteAdded follows an operation that has added an entry. A value marks the list that it has created. Any other entry counts as
-// a to-do even if its title is its key, except in an import, which adds values and to-dos alike.
+// noteAdded follows an operation that has added an entry. In version 10, a value marks only the list that it has created. Any other
+// entry counts as a to-do even if its title is its key, except in an import, which adds values and to-dos alike.
 func (tx *Txn) noteAdded(cmd *Command, op *Op, createdList bool) {
 	list := &tx.Lists[tx.listIndex[op.List]]
 	switch {
@@ -83,22 +83,30 @@ func (tx *Txn) unmarkLists(rev uint64) (changes []Item) {
 			continue
 		}
 		more.Values = false
+		more.Undecided = false
 		list.More = more.orNil()
 
-		isNew := list.Num >= tx.view.NextNum()
-		if isNew || list.InTrash() { // no client has hidden it
+		if tx.isNew(list) || list.InTrash() { // no client has hidden it
 			continue
 		}
-		changes = append(changes, Item{
-			Kind:       PatchList,
-			List:       list.Name,
-			Entry:      Entry{Rev: rev},
-			Origin:     Ref{List: list.Name},
-			Changed:    true,
-			ListChange: &ListChange{Num: list.Num}, // names no field, so an undo leaves the list visible
-		})
+		changes = append(changes, markChange(list, rev))
 	}
 	return changes
+}
+
+// isNew reports whether the command has created a list.
+func (tx *Txn) isNew(list *List) bool { return list.Num >= tx.view.NextNum() }
+
+// markChange returns the change that tells clients of a list's new mark.
+func markChange(list *List, rev uint64) Item {
+	return Item{
+		Kind:       PatchList,
+		List:       list.Name,
+		Entry:      Entry{Rev: rev},
+		Origin:     Ref{List: list.Name},
+		Changed:    true,
+		ListChange: &ListChange{Num: list.Num}, // names no field, so an undo leaves the mark
+	}
 }
 
 // gaveToDo reports whether the command gave a list a to-do, or made one of a value.
