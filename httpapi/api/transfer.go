@@ -198,6 +198,8 @@ type ImportReport struct {
 	RefusedFiles int `json:"refused_files,omitempty"`
 	// WithoutReminder counts, in a dry run, the new open entries that have a coming time and no reminder.
 	WithoutReminder int `json:"without_reminder,omitempty"`
+	// RevealedValues counts the values in the lists of values that get a to-do. They become ordinary lists, which phones sync.
+	RevealedValues int `json:"revealed_values,omitempty"`
 	// Needs names the parameter without which the file, or a table in it, was refused: format, encoding, date_order or map.
 	Needs string `json:"needs,omitempty"`
 	// DefaultReminders counts the new entries that got a reminder by ImportOptions.DefaultReminder.

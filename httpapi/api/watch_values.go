@@ -37,12 +37,13 @@ type WatchedValues struct {
 }
 
 // WatchValues yields the selected keys of a list with their values, and then each change of them. A missing list is empty.
-// The caller owns what is yielded. A later change has Reset if the cluster cannot tell it otherwise, as after a restore, a rename
-// of the list or a long absence. A put that changes neither the value nor its TTL is left out, so an ETag can get outdated.
+// The caller owns what is yielded. A later change has Reset if the cluster cannot tell it otherwise, as after a restore
+// or a long absence. A put that changes neither the value nor its TTL is left out, so an ETag can get outdated.
 //
 // If a node fails, is silent for five seconds or is cut off for about 15, WatchValues continues at the next one.
 // It ends with ctx or with an error.
-// CodeNotFound means that the caller may not read the list, and CodeVersion that all nodes are older than release 0.14.0.
+// CodeForbidden means that the caller may not read the list, and CodeConflict that it was renamed.
+// CodeVersion means that all nodes are older than release 0.14.0.
 // CodeUnreachable and similar codes mean that no node answered within the client's patience.
 func (c *Client) WatchValues(ctx context.Context, list string, which WatchedValues) iter.Seq2[ValueChange, error] {
 	return func(yield func(ValueChange, error) bool) {

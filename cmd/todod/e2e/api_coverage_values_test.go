@@ -2,6 +2,8 @@ package e2e_test
 
 import (
 	"encoding/json"
+	"fmt"
+	"strings"
 
 	"todod/httpapi/api"
 )
@@ -38,6 +40,27 @@ func (d *day) values() {
 	d.sendOK("DELETE", path+"?prefix=none/&purge=true", "")
 	d.send(204, "DELETE", path+"/other?purge=true", "")
 	d.wantTitles(d.list("values"))
+	d.valuesBesideToDos()
+}
+
+// valuesBesideToDos makes a list of values an ordinary one, and deletes its keys in parts.
+func (d *day) valuesBesideToDos() {
+	path := d.path("mixed-values")
+	d.send(201, "PUT", path+"/values/p%2Flock?ttl=1h", "held", "Content-Type", "text/plain", "If-None-Match", "*")
+	d.read(path)
+	d.send(201, "PUT", path+"/values/p%2Fjson", "[]", "Content-Type", "text/plain")
+	d.sendOK("GET", path+"/values/p%2Fjson", "", "Accept", "application/json")
+	d.sendOK("POST", path+"/import?format=json", `[{"title":"Kept","uid":"p/kept"},{"title":"Goes","uid":"p/goes"}]`)
+	d.send(201, "POST", path+"/entries", `{"title":"Open","parent":3}`)
+	last := d.send(201, "POST", path+"/entries", `{"title":"Done","parent":4,"done":true}`)
+
+	large := strings.Repeat("v", 16<<10) // a part ends at 1 MiB
+	for i := range 65 {
+		d.send(201, "PUT", fmt.Sprint(path, "/values/p%2Fz", i), large, "Content-Type", "text/plain")
+	}
+	d.sendOK("DELETE", path+"/values?prefix=p/&after=&purge=true&dry_run=true&as_of="+last.header.Get("Todod-Rev"), "")
+	d.ok(d.c.DeleteInParts(d.t.Context(), d.list("mixed-values"), "p/", api.PartsOptions{Purge: true}, func(api.BulkResult, api.Meta) {}))
+	d.wantTitles(d.list("mixed-values"), "Kept", "Open")
 }
 
 // binaryValues puts bytes under the key db/gz, overwrites them in a batch, and reads both values.

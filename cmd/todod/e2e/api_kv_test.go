@@ -334,6 +334,8 @@ func (c *kvCluster) testDeletePrefixKeepsOpenWork(t *testing.T) {
 	client := c.client(t, c.send)
 	s := kv.New(client, listOf(t))
 	must(t, s.Commit(t.Context(), kv.Put("k/open", "1"), kv.Put("k/done", "2"), kv.Put("k/found", "3")))
+	_, _, err := client.PatchList(t.Context(), listOf(t), api.ListPatch{Values: new(false)}, api.WriteOptions{})
+	must(t, err)
 	for _, subtask := range []api.NewEntry{
 		{Title: "Plan", Done: true, More: api.More{Parent: 1}},
 		{Title: "My step", More: api.More{Parent: 4}},
@@ -376,8 +378,8 @@ func (c *kvCluster) testErrors(t *testing.T) {
 	otherWords := regexp.MustCompile(`(?i)to-?do\b|to-dos|entr(y|ies)|command|uid|notes|If-Match|DeleteValue|\[\d`)
 	for name, tc := range map[string]struct{ err, want error }{
 		"a missing key":          {get(s, "missing"), kv.ErrNotFound},
-		"a foreign list":         {get(foreign, "k"), kv.ErrNotFound},
-		"a put to it":            {foreign.Commit(ctx, kv.Put("k", "v")), kv.ErrNotFound},
+		"a foreign list":         {get(foreign, "k"), api.CodeForbidden},
+		"a put to it":            {foreign.Commit(ctx, kv.Put("k", "v")), api.CodeForbidden},
 		"an old version":         {s.Commit(ctx, kv.If("permanent", "1.1"), kv.Delete("x")), kv.ErrChanged},
 		"a key that exists":      {s.Commit(ctx, kv.If("permanent", "")), kv.ErrChanged},
 		"a former leader":        {s.Commit(ctx, formerHold), kv.ErrChanged},

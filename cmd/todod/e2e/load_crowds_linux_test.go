@@ -113,7 +113,7 @@ func withAdvisedMemory(n *node) { n.Env = []string{"GOMEMLIMIT=192MiB"} }
 func newCrowdedNode(t *testing.T) crowdedNode {
 	g := startGroup(t, 1, withAdvisedMemory)
 	n := g.nodes[0]
-	n.must(201, "POST", "/v1/lists", `{"name":"long"}`) // a list of values would be no calendar
+	n.must(201, "POST", "/v1/lists", `{"name":"long","values":false}`) // a list of values would be no calendar
 	for _, list := range []string{"long", "trashed"} {
 		for part := range 3 {
 			keys := fmt.Sprintf(`"key":"k%s`, strings.Repeat("0", part))

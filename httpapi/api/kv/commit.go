@@ -62,11 +62,6 @@ const maxSteps = 1000
 // It takes up to 1,000 steps in a request of 1 MiB. That holds 700 KiB of any values, or nearly 1 MiB of plain text, if the
 // names of the list and of the keys are short.
 func (s *Store) Commit(ctx context.Context, ops ...Op) error {
-	return s.commitAsOf(ctx, 0, ops)
-}
-
-// commitAsOf is Commit with a rev for [api.WriteOptions.SubtasksAsOf].
-func (s *Store) commitAsOf(ctx context.Context, rev uint64, ops []Op) error {
 	if len(ops) == 0 {
 		return nil
 	}
@@ -80,13 +75,11 @@ func (s *Store) commitAsOf(ctx context.Context, rev uint64, ops []Op) error {
 			return storeError(err)
 		}
 	}
-	return storeError(s.sendBatch(ctx, ops, rev))
+	return storeError(s.commit(ctx, ops))
 }
 
 // commit sends steps as one batch. Its error is that of the client.
-func (s *Store) commit(ctx context.Context, ops []Op) error { return s.sendBatch(ctx, ops, 0) }
-
-func (s *Store) sendBatch(ctx context.Context, ops []Op, subtasksAsOf uint64) error {
+func (s *Store) commit(ctx context.Context, ops []Op) error {
 	commands := make([]api.Command, len(ops))
 	for i := range ops {
 		commands[i] = ops[i].command
@@ -95,7 +88,7 @@ func (s *Store) sendBatch(ctx context.Context, ops []Op, subtasksAsOf uint64) er
 		}
 		commands[i].List = s.list
 	}
-	_, err := s.client.Apply(ctx, api.Batch{Commands: commands}, api.WriteOptions{TrashToDos: true, SubtasksAsOf: subtasksAsOf})
+	_, err := s.client.Apply(ctx, api.Batch{Commands: commands}, api.WriteOptions{TrashToDos: true})
 	return err
 }
 

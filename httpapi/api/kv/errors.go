@@ -12,7 +12,7 @@ import (
 
 // The errors that a caller tests with errors.Is. [api.AsError] gives the status and the code of a refusal.
 var (
-	// ErrNotFound means that the key is missing, or that the account may not read the list.
+	// ErrNotFound means that the key is missing. A list that was renamed, or that the account may not read, gives another error.
 	ErrNotFound = errors.New("there is no such key")
 	// ErrChanged means that an If of a Commit did not hold, so that nothing was stored.
 	ErrChanged = errors.New("a key does not have the required version: get it again, and then decide again")
@@ -43,20 +43,13 @@ func (f *failure) Is(target error) bool { return target == f.kind }
 // refusalTexts replaces the sentences of a node that do not fit a store, by the reason of the refusal.
 var refusalTexts = map[string]string{
 	"no_entry":    ErrNotFound.Error(),
-	"not_a_value": "a person has given this key a title, a date or comments, so it cannot expire: use another key, or delete it",
+	"not_a_value": "a person has made this key more than a value, so it cannot expire: use another key, or delete it",
 	"over_quota":  "the owner of the list has used up their storage quota: delete keys, or ask an admin for more",
 	"too_many":    "it would change more than 1,000 keys or 2 MiB: do it in parts",
 }
 
-var (
-	// commandIndex matches the place in a batch, with which a node begins the refusal of one command.
-	commandIndex = regexp.MustCompile(`commands\[\d+\](: |\.| )`)
-	// storeWords translates the remaining words of a node.
-	storeWords = strings.NewReplacer(
-		"to-dos", "keys", "to-do", "key", "entries", "keys", "entry", "key", "uid", "key", "title", "key",
-		"notes", "value", "commands", "steps", "command", "step",
-	)
-)
+// commandIndex matches the place in a batch, with which a node begins the refusal of one command.
+var commandIndex = regexp.MustCompile(`commands\[\d+\](: |\.| )`)
 
 // storeError returns the error of a write for the caller. It returns nil for nil.
 func storeError(err error) error {
@@ -86,7 +79,7 @@ func storeError(err error) error {
 	if text, ok := refusalTexts[refusal.Reason]; ok {
 		detail = text
 	} else if refusal.Status != 0 && refusal.Status < 500 { // the other sentences are about nodes, and may name a host
-		detail = storeWords.Replace(commandIndex.ReplaceAllString(detail, ""))
+		detail = commandIndex.ReplaceAllString(detail, "")
 	}
 	reworded := *refusal
 	reworded.Detail = detail

@@ -37,11 +37,11 @@ const followPause = time.Second
 // of the loop gets the newest State, so a slow loop skips those between. For every single change, use [api.Client.WatchValues].
 // A State never has a part of a Commit. A put of the same value is no change.
 //
-// If the list is missing, deleted or renamed, it has no keys.
+// If the list is missing or deleted, it has no keys.
 //
 // Follow moves on to another node if its node fails. It yields an error if no node has answered within the client's
-// patience, or if the account may no longer read the list. The error comes with the last State, which may then be out of
-// date, and Follow tries again each second.
+// patience, if the list was renamed, or if the account may no longer read it. The error comes with the last State, which may
+// then be out of date, and Follow tries again each second.
 func (s *Store) Follow(ctx context.Context, prefix string) iter.Seq2[State, error] {
 	return func(yield func(State, error) bool) {
 		ctx, cancel := context.WithCancel(ctx)

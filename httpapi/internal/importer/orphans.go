@@ -48,7 +48,8 @@ func (im *Importer) adoptPart(part []orphan) error {
 			return nil
 		case todo.TooMany, todo.TooLarge:
 			return problem.InHalves(part, &res, im.adoptPart)
-		case todo.Outdated, todo.NoEntry, todo.NoParent, todo.Cycle, todo.TooDeep, todo.TooManyDescendants, todo.Moved:
+		case todo.Outdated, todo.NoEntry, todo.NoParent, todo.Cycle, todo.TooDeep, todo.TooManyDescendants, todo.Moved,
+			todo.OnlyValues, todo.HasLifetime:
 			o := &part[orphanOfOp[res.At]]
 			// Without these references to its parent, the next plan skips the subtask.
 			o.item.parentHash, o.item.parentFileID = 0, 0

@@ -21,6 +21,8 @@ type report struct {
 	withoutReminder                                              int // see isSilent
 	defaultReminders                                             int
 	remarks                                                      []string
+
+	revealed map[string]int // for each list that gets a to-do: how many values it had as a list of values
 }
 
 // rev returns the rev of the last change, 0 for none.
@@ -109,6 +111,9 @@ func (im *Importer) Report() api.ImportReport {
 	out.Needs = im.report.needs
 	out.WithoutReminder = im.report.withoutReminder
 	out.DefaultReminders = im.report.defaultReminders
+	for _, count := range im.report.revealed {
+		out.RevealedValues += count
+	}
 	for _, l := range im.files.leftOut {
 		out.RefusedFiles += l.count
 	}

@@ -1,11 +1,12 @@
 package write
 
 import (
+	"slices"
 	"strconv"
-	"strings"
 
 	"todod/fsm"
 	"todod/fsm/todo"
+	"todod/httpapi/api"
 	"todod/httpapi/internal/problem"
 	"todod/httpapi/internal/web"
 	"todod/server"
@@ -39,13 +40,34 @@ func explainRefusal(req *web.Request, cmd *todo.Command, res *fsm.Result) error 
 	}
 
 	refusal := problem.Refused(res, cmd.Batch)
-	if res.Code == todo.NoEntry && op.Key != "" { // speak of the key, since the client named no ID
-		refusal.Detail = strings.Replace(refusal.Detail, problem.Refusal(todo.NoEntry).Detail, problem.NoKey, 1)
-	}
-	if res.Code == todo.NoList { // the list may have a new name
-		refusal.Detail += req.RenameHint(op.List, res.Rev)
+	switch {
+	case res.Code == todo.NoEntry && op.Key != "": // speak of the key, since the client named no ID
+		refusal.Explain(problem.NoKey)
+	case res.Code == todo.NoList:
+		explainMissingList(req, op, res.Rev, refusal)
+	case cmd.PutsValues() && refusal.Code != api.CodeInternal:
+		refusal.Explain(problem.StoreDetail(res.Code))
 	}
 	return refusal
+}
+
+// explainMissingList adds to the refusal of an operation why its list was missing at rev, if this node reaches rev in time.
+func explainMissingList(req *web.Request, op *todo.Op, rev uint64, refusal *problem.Error) {
+	r, err := req.OpenTimedView(server.ReadOptions{Level: server.Stale, MinRev: rev})
+	if err != nil {
+		return
+	}
+	defer r.Close()
+
+	list := todo.NFC(op.List)
+	cause := problem.OutOfReach(r.View, list)
+	if cause == nil || !op.IsStoreStep() {
+		refusal.Detail += problem.RenameHint(r.View, list)
+		return
+	}
+	refusal.Code = cause.Code
+	refusal.Reason = cause.Reason
+	refusal.Explain(cause.Detail)
 }
 
 // wasPurged reports whether the entry of an operation that was refused at rev has moved, and was then deleted permanently. The
@@ -57,4 +79,25 @@ func wasPurged(req *web.Request, op *todo.Op, rev uint64) bool {
 	}
 	defer r.Close()
 	return r.Purged(todo.NFC(op.List), op.ID)
+}
+
+// noteEndedLifetimes says in the Todod-Note header that a delete has skipped the trash, unless the client asked for that.
+func noteEndedLifetimes(req *web.Request, cmd *todo.Command, res *fsm.Result) {
+	hadLifetime := func(item todo.Item) bool { return item.Kind == todo.Delete && item.Entry.MayExpire() }
+	if !slices.ContainsFunc(res.Items, hadLifetime) {
+		return
+	}
+	isBulk := len(cmd.Ops) == 0
+	if !isBulk && (cmd.OnlyDeletesPermanently() || cmd.Ops[0].Kind == todo.Undo) {
+		return
+	}
+
+	r, err := req.OpenTimedView(server.ReadOptions{Level: server.Stale})
+	if err != nil {
+		return
+	}
+	defer r.Close()
+	if r.Version() >= todo.EndedLifetimesSince {
+		req.AddNote("a key with a lifetime skips the trash, so it was deleted permanently")
+	}
 }

@@ -8,6 +8,7 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"io"
+	"net/http"
 	"time"
 
 	"todod/fsm"
@@ -36,6 +37,9 @@ type Options struct {
 func With(req *web.Request, cmd todo.Command, options Options) (res fsm.Result, err error) {
 	opt := server.WriteOptions{Principal: req.Principal}
 	if opt.Key, err = web.IdempotencyKey(req.HTTP.Header); err != nil {
+		return res, err
+	}
+	if err := refuseBatchConditions(req, &options); err != nil {
 		return res, err
 	}
 	// The header Todod-Lists has the IDs of the lists that the client means. Apply refuses to change any other list.
@@ -69,8 +73,20 @@ func With(req *web.Request, cmd todo.Command, options Options) (res fsm.Result, 
 		err = explainRefusal(req, &cmd, &res)
 		return res, err
 	}
+	noteEndedLifetimes(req, &cmd, &res)
 	req.Applied = true // a later error of this request must say that the write took effect
 	return res, nil
+}
+
+// refuseBatchConditions refuses the conditions in Prefer that only a batch obeys, for any other request that may delete.
+func refuseBatchConditions(req *web.Request, options *Options) error {
+	mayDelete := req.HTTP.Method == http.MethodDelete || options.ChooseOps != nil
+	for _, name := range []string{"trash-todos", "subtasks-as-of"} {
+		if mayDelete && req.Prefers(name) {
+			return &todo.Invalid{Field: "Prefer", Reason: "must not have " + name + " here: send the delete to POST /v1/batch"}
+		}
+	}
+	return nil
 }
 
 // pending is a command on its way from a handler to the node.

@@ -13,7 +13,7 @@ func TestCalendarAppLeavesABinaryValueAlone(t *testing.T) {
 	w := apitest.NewWorld(t)
 	const valuePath, objectPath = "/v1/lists/app/values/k", "/dav/me/app/k.ics"
 	description := regexp.MustCompile(`DESCRIPTION:(.*(?:\r\n .*)*)\r\n`)
-	w.Do("MKCALENDAR", "/dav/me/app/", "").Want(http.StatusCreated, "") // a list of values would be no calendar
+	w.Do("POST", "/v1/lists", `{"name":"app","values":false}`).Want(http.StatusCreated, "") // a list of values would be no calendar
 	w.Do("PUT", valuePath, "\xffolder").Want(http.StatusCreated, "")
 	older := description.FindString(w.Do("GET", objectPath, "").Body)
 

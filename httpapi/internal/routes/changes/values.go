@@ -17,8 +17,9 @@ const watchDoc = "For each event, empty your copy if `reset` is set, store `put`
 	"The stream begins with a load of all keys. After that, each event is one atomic change.\n\n" +
 	"After a lost connection, continue with the last id at any node. The parts of an unfinished load have the id 0. " +
 	"Whatever events cannot tell exactly comes as a new load: " +
-	"an old id, a restore, a list that was deleted or renamed, or a change of more than 4 MiB.\n\n" +
-	"The stream follows the name of the list, and a missing list is empty. It ends when you lose the right to read the list.\n\n" +
+	"an old id, a restore, a list that was deleted, or a change of more than 4 MiB.\n\n" +
+	"A missing list is empty. The stream ends when the list is renamed or you lose the right to read it, " +
+	"and the next request gets 409 or 403.\n\n" +
 	"It also ends when its node has been cut off for about 15 s, unless `consistency` is `stale`. Continue at another node.\n\n" +
 	"A put that changes neither the value nor its `ttl` sends nothing, so an `etag` in your copy can be outdated. " +
 	"A quiet stream sends a comment every 10 s, or as `Prefer: heartbeat=N` asks."
@@ -31,9 +32,8 @@ var ValueRoutes = []web.Route{{
 		Who:   web.Person,
 		Does:  "Load keys with their values, and follow them",
 		More:  watchDoc,
-		How:   web.Reads | web.StreamsChanges,
+		How:   web.Reads | web.StreamsChanges | web.ReachesKeys,
 		Gives: web.Stream{Of: api.ValueEvent{Put: []api.Pair{{Key: "db/host", Value: new("10.0.0.7"), ETag: "7.42"}}}},
-		Fails: []api.Code{api.CodeNotFound},
 		Words: openapi.Words{
 			"prefix": {Description: "Only the keys that begin with this.", MaxLength: todo.MaxUID},
 			"key": {

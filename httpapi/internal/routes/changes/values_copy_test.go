@@ -56,7 +56,7 @@ func (c *copyOfKeys) connect(w *apitest.World, maxEvents int) {
 	if err != nil {
 		w.T.Fatal(err)
 	}
-	isRefusedGuest := c.isGuest && resp.StatusCode == http.StatusNotFound
+	isRefusedGuest := c.isGuest && resp.StatusCode == http.StatusForbidden
 	if resp.StatusCode != http.StatusOK && !isRefusedGuest {
 		w.T.Fatalf("%s after %q gave %d, want 200", c.target, c.lastID, resp.StatusCode)
 	}

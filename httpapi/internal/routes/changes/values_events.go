@@ -30,7 +30,8 @@ func (v *valueStream) isLoading() bool { return v != nil && (v.needsReset || v.l
 // An error ends the stream, and the client's next request gets a reset or the refusal.
 func (f *follower) readValues(view *fsm.View, limit int) error {
 	v := f.values
-	if view.Epoch() != f.epoch || view.Stored(f.list) != v.storedList { // Stored also changes when the right ends
+	_, isRenamed := view.Renamed(f.list)
+	if isRenamed || view.Epoch() != f.epoch || view.Stored(f.list) != v.storedList { // Stored also changes when the right ends
 		return problem.NoList(view, f.list)
 	}
 

@@ -337,6 +337,7 @@ func (m *valuesModel) changeList() {
 	case 3: // another list gets the watched name
 		m.do("PATCH", "/v1/lists/a", `{"name":"`+away+`"}`)
 		m.do("PATCH", "/v1/lists/b", `{"name":"a"}`)
+		m.do("POST", "/v1/lists", `{"name":"a"}`) // a put creates no list under a former name
 	case 4:
 		m.do("DELETE", "/v1/lists/a/shares/bob", "")
 		m.do("PUT", "/v1/lists/a/values/p/1", away)

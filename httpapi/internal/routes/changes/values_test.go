@@ -183,7 +183,7 @@ func TestWatchedValuesObeyTheRights(t *testing.T) {
 		first := h.Must("ann", "PUT", "/v1/lists/app/values/a", "before")
 		h.Must("ann", "PUT", "/v1/lists/app/values/a", "earlier")
 		h.Must("ann", "PUT", "/v1/lists/app/values/a", "shared")
-		h.As("bob", "GET", shared, "").Problem(api.CodeNotFound, "")
+		h.As("bob", "GET", shared, "").Problem(api.CodeForbidden, "")
 
 		h.Script("share app")
 		stream := h.Open("bob", "GET", shared+"&since="+strings.Trim(first.Header.Get("Etag"), `"`), "")

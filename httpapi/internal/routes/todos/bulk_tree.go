@@ -12,8 +12,7 @@ type matchTree struct {
 	view   *server.Reading
 	list   string
 	chosen map[uint64]bool // the matches that are not spared
-
-	sparesValues bool // a tick says nothing about whether a program still needs a value
+	keys   *KeyRange       // of a deletion by prefix, whose other parts have further matches; otherwise nil
 }
 
 func newMatchTree(view *server.Reading, list string, matches []todo.Entry) *matchTree {
@@ -62,7 +61,7 @@ func (t *matchTree) countBelow(id uint64) (count int) {
 
 // isSparedValue reports whether an entry is a value that the delete must leave.
 func (t *matchTree) isSparedValue(id uint64) bool {
-	if !t.sparesValues {
+	if t.keys != nil { // only a filter spares it: a tick says nothing about whether a program still needs a value
 		return false
 	}
 	e, _ := t.view.Entry(t.list, id) // a match lacks the texts
@@ -76,7 +75,7 @@ func isOpenRepeat(e *todo.Entry) bool { return !e.Done && e.More.Get().Repeat !=
 func (t *matchTree) hasOpenWorkBelow(id uint64) bool {
 	return slices.ContainsFunc(t.view.Subtasks(t.list, id), func(subtaskID uint64) bool {
 		subtask, _ := t.view.Entry(t.list, subtaskID)
-		if !subtask.Done && !t.chosen[subtaskID] {
+		if !subtask.Done && !t.chosen[subtaskID] && !t.keys.selects(&subtask) {
 			return true
 		}
 		return t.hasOpenWorkBelow(subtaskID)

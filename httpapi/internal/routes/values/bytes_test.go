@@ -227,8 +227,8 @@ func TestValueAtARevNeedsTheRightsOfAWatcher(t *testing.T) {
 	p.As("ann", "GET", path+"&rev="+before, "").Want(200, gzipHead)
 	p.As("eve", "GET", path+"&rev="+after, "").Want(200, otherHead).Has("Cache-Control", "private, no-store")
 	p.As("eve", "GET", path+"&rev="+before, "").Want(404, "")
-	p.As("tom", "GET", path+"&rev="+after, "").Want(404, "")
+	p.As("tom", "GET", path+"&rev="+after, "").Want(403, "")
 
 	p.As("ann", "DELETE", "/v1/lists/app/shares/eve", "").Want(204, "")
-	p.As("eve", "GET", path+"&rev="+after, "").Want(404, "")
+	p.As("eve", "GET", path+"&rev="+after, "").Want(403, "")
 }

@@ -9,14 +9,19 @@ import (
 	"todod/httpapi/internal/web"
 )
 
-// deleteValues deletes all keys that begin with a prefix, or none of them.
+// deleteValues deletes all keys that begin with a prefix, or none of them. With after, it deletes one part of them.
 func deleteValues(req *web.Request) error {
-	prefix := web.Param(&req.Query, "prefix", "", web.KeyPrefix)
-	purge := req.Query.IsTrue("purge")
+	keys := todos.KeyRange{
+		Prefix: web.Param(&req.Query, "prefix", "", web.KeyPrefix),
+		After:  web.Param(&req.Query, "after", "", web.KeyPrefix),
+		AsOf:   web.Param(&req.Query, "as_of", 0, parseRev),
+	}
+	_, keys.InParts = req.Query.Lookup("after")
+	purge, dryRun := req.Query.IsTrue("purge"), req.Query.IsTrue("dry_run")
 	if err := req.Query.Err; err != nil {
 		return err
 	}
-	if prefix == "" {
+	if keys.Prefix == "" {
 		return &todo.Invalid{
 			Field:  "prefix",
 			Reason: "must be given and not be empty: name the beginning of the keys, or delete the whole list",
@@ -28,7 +33,7 @@ func deleteValues(req *web.Request) error {
 		}
 	}
 
-	if err := todos.DeleteByPrefix(req, prefix, purge); err != nil {
+	if err := todos.DeleteByPrefix(req, keys, purge, dryRun); err != nil {
 		return withPrefixAdvice(err)
 	}
 	return nil
@@ -42,6 +47,6 @@ func withPrefixAdvice(err error) error {
 	if refusal.Reason != tooMany.Reason || isOneTree {
 		return err
 	}
-	tooMany.Detail = "nothing was deleted, because the prefix covers more than 1,000 to-dos or 2 MiB: use a longer prefix"
+	tooMany.Detail = "nothing was deleted, because the prefix covers more than 1,000 keys or 2 MiB: use a longer prefix, or delete in parts with after"
 	return tooMany
 }

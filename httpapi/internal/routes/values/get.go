@@ -1,9 +1,11 @@
 package values
 
 import (
+	"encoding/json"
 	"net/http"
 	"slices"
 	"strconv"
+	"unicode/utf8"
 
 	"todod/fsm/todo"
 	"todod/httpapi/api"
@@ -15,6 +17,7 @@ import (
 
 // getValue sends the value of the key in the path: the present one, or the one that the rev in the query put.
 func getValue(req *web.Request) error {
+	req.VaryByAccept()
 	rev := web.Param(&req.Query, "rev", 0, parseRev)
 	if rev == 0 { // WithKey reports a malformed rev
 		return req.WithKey(func(view *server.Reading, e *todo.Entry) error { return sendValue(req, view, e) })
@@ -79,7 +82,8 @@ func sendValue(req *web.Request, view *server.Reading, e *todo.Entry) error {
 	}
 	ref := e.More.BytesRef()
 	if ref.Size == 0 {
-		return req.Send(http.StatusOK, web.TextPlain, []byte(e.More.Get().Notes))
+		text := []byte(e.More.Get().Notes)
+		return req.Send(http.StatusOK, mediaType(req, text, web.TextPlain), text)
 	}
 
 	if err := req.Reserve(ref.Size); err != nil {
@@ -92,5 +96,13 @@ func sendValue(req *web.Request, view *server.Reading, e *todo.Entry) error {
 	}
 	req.SetHeader("Content-Disposition", "attachment")
 	req.SetHeader("Content-Security-Policy", "default-src 'none'; sandbox")
-	return req.SendBytes(http.StatusOK, web.Octets, data)
+	return req.SendBytes(http.StatusOK, mediaType(req, data, web.Octets), data)
+}
+
+// mediaType returns application/json for a value that is JSON if the client asks for that type, and otherwise usual.
+func mediaType(req *web.Request, value []byte, usual []string) []string {
+	if req.AsksForJSON() && json.Valid(value) && utf8.Valid(value) {
+		return web.ApplicationJSON
+	}
+	return usual
 }

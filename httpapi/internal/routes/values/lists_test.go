@@ -111,8 +111,12 @@ func TestExportAndImportKeepTheMark(t *testing.T) {
 				to.Do("DELETE", apitest.ValueAt("k")+"?purge=true", "").Want(204, "")
 			}
 
-			existing := apitest.NewWorld(t)
-			existing.Do("POST", "/v1/lists", `{"name":"app"}`).Want(201, "")
+			unused := apitest.NewWorld(t)
+			unused.Do("POST", "/v1/lists", `{"name":"app"}`).Want(201, "")
+			unused.Do("POST", way.into, file, "Content-Type: application/octet-stream").Want(200, "")
+			unused.Do("GET", "/v1/lists/app", "").Contains(`"values":true`)
+
+			existing := worldWithListOfToDos(t)
 			existing.Do("POST", way.into, file, "Content-Type: application/octet-stream").Want(200, "")
 			existing.Do("GET", "/v1/lists/app", "").Omits("values")
 		})
@@ -127,4 +131,44 @@ func TestImportAtVersion9LeavesOutTheMark(t *testing.T) {
 			h.As("ann", "GET", apitest.ValueAt("k"), "").Want(200, "v")
 		})
 	}
+}
+
+// worldWithListOfToDos returns a world whose list app is empty, and stays a list of to-dos.
+func worldWithListOfToDos(t *testing.T) *apitest.World {
+	w := apitest.NewWorld(t)
+	w.Do("POST", "/v1/lists", `{"name":"app","values":false}`).Want(201, "")
+	return w
+}
+
+func TestGuestImportsAListOfValues(t *testing.T) {
+	const file = `{"format":"todod","version":1,"list":"app","values":true,"entries":[{"title":"k","uid":"k","notes":"v"}]}`
+	p := apitest.NewPeople(t, "ann", "eve")
+	p.As("ann", "PUT", "/v1/lists/app/shares/eve", `{"may":"write"}`)
+	p.As("eve", "POST", "/v1/lists/ann%2Fapp/import", file).Want(200, "")
+	p.As("ann", "GET", "/v1/lists/app", "").Contains(`"entries":1`).Contains(`"values":true`)
+}
+
+func TestImportCountsTheValuesThatItReveals(t *testing.T) {
+	t.Parallel()
+	w := apitest.NewWorld(t)
+	for _, key := range []string{"a", "b"} {
+		w.Do("PUT", apitest.ValueAt(key), "v").Want(201, "")
+	}
+	const path = "/v1/lists/app/import?format=json"
+	w.Do("POST", path, `[{"title":"c","uid":"c","notes":"v"}]`).Want(200, "").Omits("revealed_values")
+	w.Do("POST", path+"&overwrite=true", `[{"title":"a","uid":"a","priority":1}]`).Contains(`"refused":1`).Contains("takes no title")
+
+	w.Do("POST", path+"&dry_run=true", `[{"title":"milk"}]`).Want(200, "").Contains(`"revealed_values":3`)
+	w.Do("GET", "/v1/lists/app", "").Contains(`"values":true`)
+	w.Do("POST", path, `[{"title":"milk"}]`).Want(200, "").Contains(`"revealed_values":3`)
+	w.Do("GET", "/v1/lists/app", "").Omits("values")
+}
+
+func TestListSaysThatItHasHeldOnlyLocks(t *testing.T) {
+	t.Parallel()
+	w := apitest.NewWorld(t)
+	w.Do("PUT", apitest.ValueAt("job")+"?ttl=900", "held", "If-None-Match: *").Want(201, "")
+	w.Do("GET", "/v1/lists/app", "").Contains(`"values":true`).Contains(`"only_locks":true`)
+	w.Do("PUT", apitest.ValueAt("token")+"?ttl=900", "secret").Want(201, "")
+	w.Do("GET", "/v1/lists/app", "").Contains(`"values":true`).Omits("only_locks")
 }

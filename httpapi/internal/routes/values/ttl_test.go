@@ -23,13 +23,13 @@ func TestValueWithALifetime(t *testing.T) {
 }
 
 func TestEditKeepsALifetime(t *testing.T) {
-	w := apitest.NewWorld(t)
+	w := worldWithListOfToDos(t)
 	const keyPath = "/v1/lists/app/keys/k"
 	w.Do("PUT", apitest.ValueAt("k")+"?ttl=900", "up").Want(201, "")
 
 	entry := w.Do("GET", keyPath, "").Contains(`"ttl":900`).Body
 	w.Do("PUT", keyPath, entry).Want(200, "")
-	w.Do("PATCH", keyPath, `{"priority":1,"notes":"down"}`).Want(200, "")
+	w.Do("PATCH", keyPath, `{"notes":"down"}`).Want(200, "")
 	w.Do("POST", "/v1/lists/app/bulk", `{"filter":"open","op":"patch","add_tags":["web"]}`).Want(200, "")
 	wantValue(w, "k", "down").Has("Todod-Ttl", "900")
 
@@ -40,16 +40,16 @@ func TestEditKeepsALifetime(t *testing.T) {
 		w.Do("GET", apitest.ValueAt("k"), "").Want(200, "").Lacks("Todod-Ttl")
 	}
 
-	// A date makes it a person's to-do.
+	// It takes no date, which would make it a person's to-do.
 	w.Do("PUT", apitest.ValueAt("k")+"?ttl=900", "up").Want(204, "")
-	w.Do("PATCH", keyPath, `{"date":"2040-01-02"}`).Want(200, "")
-	wantValue(w, "k", "up").Lacks("Todod-Ttl")
+	w.Do("PATCH", keyPath, `{"date":"2040-01-02"}`).Want(409, "").Contains(`"has_lifetime"`)
+	wantValue(w, "k", "up").Has("Todod-Ttl", "900")
 }
 
 func TestExportsLeaveOutValuesThatExpire(t *testing.T) {
-	w := apitest.NewWorld(t)
+	w := worldWithListOfToDos(t)
 	w.Do("PUT", apitest.ValueAt("deploy-lock")+"?ttl=1h", "held").Want(201, "")
-	w.Do("PUT", apitest.ValueAt("has-subtask")+"?ttl=1h", "up").Want(201, "")
+	w.Do("PUT", apitest.ValueAt("has-subtask"), "up").Want(201, "")
 	w.Do("POST", "/v1/lists/app/entries", `{"title":"Check","parent":2}`).Want(201, "")
 	w.Do("PUT", apitest.ValueAt("permanent"), "up").Want(201, "")
 
@@ -72,7 +72,7 @@ func TestExportsLeaveOutValuesThatExpire(t *testing.T) {
 }
 
 func TestRefusedLifetimeStoresNothing(t *testing.T) {
-	w := apitest.NewWorld(t)
+	w := worldWithListOfToDos(t)
 	for _, ttl := range []string{"", "0", "-1", "86401", "24h1s", "1d", "1.5", "1500ms", "soon", "99999999999999999999"} {
 		w.Do("PUT", apitest.ValueAt("k")+"?ttl="+ttl, "up").
 			Problem(api.CodeInvalid, "not_applied", "ttl must be from 1 second to 24 hours")

@@ -180,7 +180,7 @@ func TestValueIsAPatchThatCreates(t *testing.T) {
 		{"ann", "c", retry, 422},
 		{"ann", "c", "Sec-Fetch-Site: cross-site", 403},
 		{"bob", "c", retry, 403},
-		{"tom", "c", retry, 404},
+		{"tom", "c", retry, 403},
 		{"", "c", retry, 401},
 	} {
 		fields := fmt.Sprintf(`{"title":"mode","notes":%q}`, step.value)
@@ -197,9 +197,9 @@ func TestValueIsAPatchThatCreates(t *testing.T) {
 	}
 
 	byValue.As("bob", "GET", path, "").Want(200, "").Has("Content-Length", "0").Has("Cache-Control", "private, no-store")
-	byValue.As("tom", "GET", path, "").Problem(api.CodeNotFound, "")
+	byValue.As("tom", "GET", path, "").Problem(api.CodeForbidden, "")
 	byValue.As("bob", "DELETE", "/v1/lists/work/values?owner=ann&prefix=m", "").Want(403, "")
-	byValue.As("tom", "DELETE", "/v1/lists/work/values?owner=ann&prefix=m", "").Want(404, "")
+	byValue.As("tom", "DELETE", "/v1/lists/work/values?owner=ann&prefix=m", "").Want(403, "")
 	byValue.As("eve", "DELETE", path, "").Want(204, "")
 	byValue.As("bob", "GET", path, "").Problem(api.CodeNotFound, "", "key")
 }
@@ -215,8 +215,8 @@ func TestValueOfAToDo(t *testing.T) {
 
 	put := w.Do("PUT", apitest.ValueAt("a"), page, "Content-Type: text/html").Want(204, "")
 	tag := put.Header.Get("Etag")
-	w.Do("GET", key, "").Has("Etag", tag).Contains(`"title":"a","date":"2018-12-19"`).Contains(`"tags":["shop"]`)
-	got := w.Do("GET", apitest.ValueAt("a"), "", apitest.AsBrowser).Want(200, page).Lacks("Todod-Note")
+	w.Do("GET", key, "").Has("Etag", tag).Contains(`"title":"Milk","date":"2018-12-19"`).Contains(`"tags":["shop"]`)
+	got := w.Do("GET", apitest.ValueAt("a"), "", apitest.AsBrowser).Want(200, page)
 	got.Has("Content-Type", apitest.PlainText).Has("X-Content-Type-Options", "nosniff")
 	w.Do("GET", apitest.ValueAt("a"), "", "If-None-Match: "+tag).Want(304, "")
 
@@ -267,6 +267,7 @@ func TestDeleteValuesIsOneBulkChange(t *testing.T) {
 	const retry = "Idempotency-Key: 0123456789abcdef"
 	w.Do("PUT", apitest.ValueAt("db/z"), "v").Want(201, "")
 	w.Do("PUT", apitest.ValueAt("db/b"), "v").Want(201, "")
+	w.Do("PATCH", "/v1/lists/app", `{"values":false}`).Want(200, "")
 	w.Do("PUT", "/v1/lists/app/keys/db/a", `{"title":"A subtask","parent":1}`).Want(201, "")
 
 	for _, query := range []string{"", "?prefix", "?prefix="} {
@@ -276,16 +277,16 @@ func TestDeleteValuesIsOneBulkChange(t *testing.T) {
 		w.Do("DELETE", apitest.AppValues+"?prefix=db/", "", condition).
 			Problem(api.CodeInvalid, "not_applied", "Match must not")
 	}
-	w.WantWrites(3)
+	w.WantWrites(4)
 
-	const answer = `{"rev":4,"ids":[1,2]}`
+	const answer = `{"rev":5,"ids":[1,2]}`
 	w.Do("DELETE", apitest.AppValues+"?prefix=db/", "", retry).Want(200, answer)
 	w.Do("PUT", apitest.ValueAt("db/new"), "v").Want(201, "")
 	w.Do("DELETE", apitest.AppValues+"?prefix=db/", "", retry).Want(200, answer).Has("Idempotency-Replayed", "true")
 	w.Do("DELETE", apitest.AppValues+"?prefix=db", "", retry).Want(422, "")
 	wantKeysOfValues(w, "", []string{"db/new"})
 
-	w.Do("POST", "/v1/undo", `{"rev":4}`).Want(200, "")
+	w.Do("POST", "/v1/undo", `{"rev":5}`).Want(200, "")
 	wantKeysOfValues(w, "", []string{"db/a", "db/b", "db/new", "db/z"})
 }
 

@@ -1,0 +1,52 @@
+package problem
+
+import (
+	"todod/fsm"
+	"todod/fsm/todo"
+	"todod/httpapi/api"
+)
+
+// NoKey is the sentence for a key that names neither a value nor a to-do.
+const NoKey = "the list has no such key"
+
+// storeDetails has the sentences for the put of a value, where those of refusals speak of to-dos.
+var storeDetails = map[todo.Code]string{
+	todo.ListFull: "the list is full: it has 1,000,000 keys",
+	todo.TooMany:  "it would change more than 1,000 keys: do it in parts",
+	todo.TooLarge: "it would change more than 2 MiB of keys and values: do it in parts",
+	todo.Outdated: "other requests kept changing the same keys: try again",
+	fsm.OverQuota: "the owner of the list has used up their storage quota: delete keys and empty the trash, or ask an admin for more",
+}
+
+// StoreDetail returns the sentence for the refusal of a command that puts values.
+func StoreDetail(code todo.Code) string {
+	if detail, ok := storeDetails[code]; ok {
+		return detail
+	}
+	return refusals[code].detail
+}
+
+// OutOfReach returns the error for a list whose keys the caller cannot reach under a name, or else nil. A program would take
+// 404 or an empty set for missing keys. The error is the same whether or not somebody else's list exists.
+func OutOfReach(v *fsm.View, list string) *Error {
+	if v.HasAccounts() && v.May(list) == todo.NoRight {
+		refusal := New(api.CodeForbidden,
+			"no list of that name is shared with you, or your token does not cover it: check the name, or ask the list's owner")
+		refusal.Reason = "no_access"
+		return refusal
+	}
+	if _, exists := v.List(list); exists {
+		return nil
+	}
+
+	if now, isRenamed := v.Renamed(list); isRenamed {
+		refusal := New(api.CodeConflict, "the list is called %q now: use that name, or rename it back; "+
+			"for a new list of the old name, first create it in the web app or with POST /v1/lists", now)
+		refusal.Reason = "list_renamed"
+		return refusal
+	}
+	if v.MeansShared(list) {
+		return Refusal(fsm.HidesShared)
+	}
+	return nil
+}
