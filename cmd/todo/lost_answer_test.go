@@ -34,7 +34,7 @@ func (h *household) loseFirstAnswers() string {
 
 // A node replays an answer over 4 KiB without its body.
 func TestLargeWriteWithALostAnswer(t *testing.T) {
-	h := newHousehold(t, "put app big "+strings.Repeat("x", 5000), "put app small x")
+	h := newHousehold(t, "put app big "+strings.Repeat("x", 5000), "put app small x", "list app --values=false")
 	h.env["TODO_SERVER"] = h.loseFirstAnswers()
 	c, err := api.NewClient([]string{h.env["TODO_SERVER"]}, api.Options{})
 	must(t, err)

@@ -129,7 +129,8 @@ func TestRmPrefixAsks(t *testing.T) {
 
 func TestRmPrefixKeepsOpenWork(t *testing.T) {
 	h := newHousehold(t,
-		"put app db/top 1", "add app Middle --uid db/middle --parent key:db/top", "add app Mine --uid mine --parent key:db/middle",
+		"put app db/top 1", "list app --values=false",
+		"add app Middle --uid db/middle --parent key:db/top", "add app Mine --uid mine --parent key:db/middle",
 		"put app db/parent 1", "add app Child --uid db/child --parent key:db/parent",
 		"add app Finished --uid finished --parent key:db/child", "done app key:finished")
 	all := h.keys()
@@ -152,7 +153,7 @@ func TestRmPrefixBesideOtherEvents(t *testing.T) {
 	h.putMany("db/", todo.MaxBatch+1, "v")
 	var batches atomic.Int64
 	proxied := h.through(func(w http.ResponseWriter, r *http.Request, node http.Handler) {
-		if r.URL.Path == "/v1/batch" && batches.Add(1) == 2 {
+		if r.URL.Query().Get("dry_run") == "false" && batches.Add(1) == 2 {
 			refuse(w, http.StatusForbidden, api.CodeForbidden, "the share has ended")
 			return
 		}
@@ -167,18 +168,15 @@ func TestRmPrefixBesideOtherEvents(t *testing.T) {
 	}
 	h.wantKeys("db/1000")
 	proxied.script("undo")
-	proxied.wantOutput("rm app --prefix db/", "removed 1001 keys")
+	proxied.wantOutput("rm app --prefix db/", "removed 1002 keys")
 	h.wantKeys("db/new")
 }
 
 func TestRmPrefixRefusesWhatTheTrashCannotHold(t *testing.T) {
 	h := newHousehold(t, "put app db/host 1")
-	var page api.Entries // 513 values of 512 KiB exceed 256 MiB
-	for id := range uint64(513) {
-		page.Entries = append(page.Entries, api.Entry{ID: id + 1, UID: fmt.Sprint("db/", id), Bytes: &api.Bytes{Size: 512 << 10}})
-	}
+	page := api.BulkResult{Part: &api.KeysPart{Deleted: []string{"db/host"}, Bytes: todo.MaxTrashBytes + 1}}
 	proxied := h.through(func(w http.ResponseWriter, r *http.Request, node http.Handler) {
-		if r.URL.Path != "/v1/lists/app/keys" || r.URL.Query().Has("filter") {
+		if r.URL.Query().Get("dry_run") != "true" {
 			node.ServeHTTP(w, r)
 			return
 		}

@@ -104,7 +104,7 @@ func TestEditsKeepABinaryValue(t *testing.T) {
 		t.Errorf("an assistant's new notes give %s, want a refusal", answer)
 	}
 
-	h.script("edit app key:k --priority 1", "done app key:k", "rm app key:k", "undo")
+	h.script("list app --values=false", "edit app key:k --priority 1", "done app key:k", "rm app key:k", "undo")
 	h.wantValue("k", value)
 
 	// --notes says that it replaces them.
@@ -195,7 +195,7 @@ func TestWatchNamesADeletedKey(t *testing.T) {
 
 // 'todo rm' finds a value by its key alone, but still counts the subtasks of one that has some.
 func TestRemovingAValueReadsNoWholeList(t *testing.T) {
-	h := newHousehold(t, `put app a"b\* 1`, "put app parent 1", "add app Check --parent key:parent")
+	h := newHousehold(t, `put app a"b\* 1`, "put app parent 1", "list app --values=false", "add app Check --parent key:parent")
 	var scans atomic.Int64
 	nodeURL := &url.URL{Scheme: "http", Host: h.node.HTTP}
 	node := &httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) { r.SetURL(nodeURL) }}

@@ -2,7 +2,13 @@ package show
 
 import (
 	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"time"
 
+	"todod/cmd/internal/cli"
+	"todod/fsm/todo"
 	"todod/httpapi/api"
 )
 
@@ -16,4 +22,62 @@ func CheckEditableNotes(e api.Entry) error {
 		return ErrDescribedValue
 	}
 	return nil
+}
+
+// IsValue reports whether an entry without subtasks is a value, by the node's rule.
+func IsValue(e *api.Entry) bool {
+	more := todo.More{UID: e.UID, Start: e.Start, Priority: e.Priority, Remind: e.Remind, Assignee: e.Assignee, Parent: e.Parent}
+	stored := todo.Entry{Title: e.Title, Date: e.Date, More: &more}
+	return stored.IsPlainValue() && e.CommentCount+e.AttachmentCount == 0
+}
+
+// HiddenValues returns how many values would reach phones if a list got a to-do. Locks do not count.
+func HiddenValues(l api.List) uint64 {
+	if !l.Values || l.OnlyLocks {
+		return 0
+	}
+	return l.Entries
+}
+
+// Reveals returns the sentence that says what a to-do does to a list of values.
+func Reveals(l api.List) string {
+	return fmt.Sprintf("a to-do makes %s an ordinary list, so that %s phones",
+		cli.Safe(l.Name), cli.Count(HiddenValues(l), "value reaches", "values reach"))
+}
+
+// Contents counts the entries of a list, as "3 to-dos" or "3 values".
+func Contents(l api.List) string {
+	if l.Values {
+		return cli.Count(l.Entries, "value", "values")
+	}
+	return cli.Count(l.Entries, "to-do", "to-dos")
+}
+
+// Keys writes a table of keys with the size, the lifetime and the time of change of each. It shows no value.
+func Keys(w io.Writer, entries []api.Entry, opt Options) error {
+	rows := [][]string{{"KEY", "SIZE", "LIFETIME", "CHANGED"}}
+	for _, e := range entries {
+		size := len(e.Notes)
+		if e.Bytes != nil {
+			size = e.Bytes.Size
+		}
+		changed := e.Updated.In(opt.Now.Location()).Format("2006-01-02 15:04:05")
+		rows = append(rows, []string{e.UID, cli.Count(size, "byte", "bytes"), lifetime(e.TTL), changed})
+	}
+	return cli.Table(w, rows)
+}
+
+// lifetime formats seconds as --ttl takes them, such as 30s, 15m or 1h30m. It gives "-" for 0.
+func lifetime(seconds uint64) string {
+	if seconds == 0 {
+		return "-"
+	}
+	text := (time.Duration(seconds) * time.Second).String()
+	if seconds%60 == 0 {
+		text = strings.TrimSuffix(text, "0s")
+	}
+	if seconds%3600 == 0 {
+		text = strings.TrimSuffix(text, "0m")
+	}
+	return text
 }

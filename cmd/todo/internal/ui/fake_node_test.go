@@ -118,6 +118,8 @@ func (n *fakeNode) respond(w http.ResponseWriter, r *http.Request) {
 		out = n.entries[len(n.entries)-1]
 	case r.URL.Path == "/v1/lists":
 		out = api.Lists{Lists: []api.List{{Name: "alice"}, {Name: "bob", Open: uint64(len(n.entries))}, {Name: "conf", Values: true}}}
+	case r.URL.Path == "/v1/lists/conf":
+		out = api.List{Name: "conf", Values: true, Entries: 3}
 	case r.URL.Path == "/v1/search":
 		out = api.Search{Entries: []api.Entry{{List: "alice", ID: 7, Title: "found here"}}}
 	case r.URL.Path == "/v1/lists/bob/entries":

@@ -30,35 +30,39 @@ var errTrashTooSmall = &cli.Error{Code: cli.Conflict, Err: errors.New(
 	"nothing was deleted, because the trash holds only 100,000 keys and 256 MiB of values: " +
 		"use a longer prefix, or delete them permanently with --purge")}
 
-var errNewSubtask = &cli.Error{Code: cli.Conflict, Err: errors.New("the subtasks of a key have just changed: run the command again")}
-
-// removePrefix deletes the keys that begin with --prefix. It reads them first, so it ends even if a program keeps adding keys.
+// removePrefix deletes the keys that begin with --prefix. The node decides which those are, first in a dry run.
 func removePrefix(ctx context.Context, c *api.Client, r prefixRemoval, args []string, opt api.WriteOptions) error {
 	if err := r.readCommandLine(args, opt); err != nil {
 		return err
 	}
 	r.app.ChangedList = r.list
 
-	plan, err := r.plan(ctx, c, nil)
-	if err != nil {
-		return err
+	plan, err := r.deleteInParts(ctx, c, api.PartsOptions{DryRun: true})
+	if err == nil && len(plan.Deleted) == 0 { // a missing list looks like an empty one
+		_, _, err = c.List(ctx, r.list, api.ReadOptions{})
 	}
-	if r.flags.dryRun {
+	switch {
+	case err != nil:
+		return err
+	case !r.purge && !plan.fitsTrash():
+		return errTrashTooSmall
+	case r.flags.dryRun:
 		return r.print(plan)
 	}
 
 	asked, err := r.confirm(plan)
-	if asked && err == nil { // the keys may have changed while the question waited
-		plan, err = r.plan(ctx, c, plan.etags)
-	}
 	if err != nil {
 		return err
 	}
-
-	if err := r.send(ctx, c, plan); err != nil {
+	var unchanged api.PartsOptions
+	if asked { // the keys may have changed while the question waited
+		unchanged.AsOf = plan.asOf
+	}
+	done, err := r.deleteInParts(ctx, c, unchanged)
+	if err := r.record(done, err); err != nil {
 		return err
 	}
-	return r.print(plan)
+	return r.print(done)
 }
 
 // readCommandLine sets the list and the prefix. It takes the list as typed and ignores the default list, as 'todo put' does.
@@ -85,67 +89,51 @@ func (r *prefixRemoval) readCommandLine(args []string, opt api.WriteOptions) err
 	return nil
 }
 
-// plan is planPrefix, but refuses a plan that the trash cannot hold.
-func (r *prefixRemoval) plan(ctx context.Context, c *api.Client, shown map[string]string) (prefixPlan, error) {
-	plan, err := planPrefix(ctx, c, r.list, r.prefix, shown)
-	if err == nil && !r.purge && !plan.fitsTrash() {
-		err = errTrashTooSmall
-	}
-	return plan, err
-}
-
 // confirm shows the first keys at a terminal, and asks whether to delete them. A script must confirm a purge with --yes.
 func (r *prefixRemoval) confirm(plan prefixPlan) (asked bool, err error) {
 	atTerminal := terminal.Interactive(r.cmd)
-	if r.flags.yes || atTerminal && len(plan.deleted) == 0 {
+	if r.flags.yes || atTerminal && len(plan.Deleted) == 0 {
 		return false, nil
 	}
 
 	if atTerminal {
-		for _, key := range plan.deleted[:min(len(plan.deleted), app.MaxHints)] {
+		for _, key := range plan.Deleted[:min(len(plan.Deleted), app.MaxHints)] {
 			fmt.Fprintln(r.cmd.ErrOrStderr(), "  "+cli.Safe(key))
 		}
-		if more := len(plan.deleted) - app.MaxHints; more > 0 {
+		if more := len(plan.Deleted) - app.MaxHints; more > 0 {
 			terminal.PrintHint(r.cmd, "  ... and %d more", more)
 		}
 	}
 	if r.purge {
 		return atTerminal, terminal.ConfirmPurge(r.cmd, false, "Delete "+r.describe(plan)+" permanently?")
 	}
-	return atTerminal, terminal.AskToConfirm(r.cmd, r.describe(plan)+" would be removed. Continue?")
+	return atTerminal, terminal.AskToConfirm(r.cmd, r.describe(plan)+" would be removed"+plan.describeEnded()+". Continue?")
 }
 
 // describe returns a text such as "3 keys of app with 1 done subtask".
 func (r *prefixRemoval) describe(plan prefixPlan) string {
-	text := cli.Count(len(plan.deleted), "key", "keys") + " of " + cli.Safe(r.list)
-	if plan.subtasks > 0 {
-		text += " with " + cli.Count(plan.subtasks, "done subtask", "done subtasks")
+	text := cli.Count(len(plan.Deleted), "key", "keys") + " of " + cli.Safe(r.list)
+	if plan.Subtasks > 0 {
+		text += " with " + cli.Count(plan.Subtasks, "done subtask", "done subtasks")
 	}
 	return text
 }
 
-// send deletes the keys of a plan, and records all parts as one step for 'todo undo'.
-func (r *prefixRemoval) send(ctx context.Context, c *api.Client, plan prefixPlan) error {
-	deletes := make([]api.Command, len(plan.roots))
-	for i, id := range plan.roots {
-		deletes[i] = api.Command{Op: "delete", List: r.list, ID: id, MissingOK: true, Purge: r.purge}
-	}
-	revs, err := app.SendInParts(ctx, c, deletes, api.WriteOptions{SubtasksAsOf: plan.rev})
-	if errors.Is(err, api.CodePrecondition) {
-		err = errNewSubtask
-	}
-
+// record notes the parts of a deletion as one step for 'todo undo'. It returns err, the error of the last part, with advice.
+func (r *prefixRemoval) record(done prefixPlan, err error) error {
 	advice := "run the command again"
 	switch {
-	case len(revs) == 0:
+	case len(done.revs) == 0:
 		if err == nil {
 			r.app.UnrecordedOutcome = app.ChangedNothing
 		}
 		return err
 	case r.purge:
 		r.app.RecordIrreversible(r.cmd, r.list, "rm --purge --prefix "+r.prefix)
+	case len(done.undoable) == 0:
+		r.app.RecordIrreversible(r.cmd, r.list, "rm --prefix "+r.prefix)
 	default:
-		r.app.Record(r.cmd, journal.Step{List: r.list, Revs: revs, What: "rm --prefix " + r.prefix})
+		r.app.Record(r.cmd, journal.Step{List: r.list, Revs: done.undoable, What: "rm --prefix " + r.prefix})
 		advice += ", or run 'todo undo'"
 	}
 	if err != nil {
@@ -159,6 +147,7 @@ type removedKeys struct {
 	List    string   `json:"list"`
 	Deleted []string `json:"deleted"`
 	Kept    []string `json:"kept,omitempty"`
+	Ended   []string `json:"ended,omitempty"` // those of Deleted that have skipped the trash, because they had a lifetime
 }
 
 // removedKey is a row of the other formats.
@@ -169,24 +158,27 @@ type removedKey struct {
 
 // print names the keys that were kept, and prints those that were deleted. As text it only counts them, except in a dry run.
 func (r *prefixRemoval) print(plan prefixPlan) error {
-	for _, key := range plan.needed {
-		terminal.PrintHint(r.cmd, "kept %s, because it has open subtasks; 'todo rm %s %s' removes it anyway",
+	for _, key := range plan.Kept {
+		terminal.PrintHint(r.cmd, "kept %s, because it has open subtasks or is a step of an open repeat; 'todo rm %s %s' removes it anyway",
 			key, terminal.ShellWord(r.list), terminal.ShellWord("key:"+key))
 	}
-	for _, key := range plan.changed {
+	for _, key := range plan.Trashed {
+		terminal.PrintHint(r.cmd, "%s is a to-do, which goes to the trash instead", key)
+	}
+	for _, key := range plan.Changed {
 		terminal.PrintHint(r.cmd, "kept %s, because it was put or changed after the question", key)
 	}
 
 	result := terminal.Result[removedKey]{
-		JSONValue: removedKeys{List: r.list, Deleted: plan.deleted, Kept: slices.Concat(plan.needed, plan.changed)},
+		JSONValue: removedKeys{List: r.list, Deleted: plan.Deleted, Kept: slices.Concat(plan.Kept, plan.Changed), Ended: plan.Ended},
 		Header:    []string{"list", "key"},
 		Cells:     func(row removedKey) []string { return []string{row.List, row.Key} },
 		Text:      func(w io.Writer) error { return r.writeText(w, plan) },
 	}
-	for _, key := range plan.deleted {
+	for _, key := range plan.Deleted {
 		result.Rows = append(result.Rows, removedKey{r.list, key})
 	}
-	if len(plan.needed)+len(plan.changed) == 0 {
+	if len(plan.Kept)+len(plan.Changed) == 0 {
 		result.IfEmpty = fmt.Sprintf("no key of the list %s begins with %q", r.list, r.prefix)
 	}
 	return result.Print(r.cmd, r.app.Output)
@@ -196,16 +188,19 @@ func (r *prefixRemoval) writeText(w io.Writer, plan prefixPlan) error {
 	out := bufio.NewWriter(w) // Flush reports failures
 	switch {
 	case r.flags.dryRun:
-		for _, key := range plan.deleted {
+		for _, key := range plan.Deleted {
 			fmt.Fprintln(out, "would be removed", cli.Safe(r.list), cli.Safe("key:"+key))
 		}
-		if plan.subtasks > 0 {
-			fmt.Fprintln(out, cli.Count(plan.subtasks, "done subtask", "done subtasks"), "would go too")
+		if len(plan.Ended) > 0 {
+			fmt.Fprintln(out, cli.Count(len(plan.Ended), "key", "keys"), "with a lifetime would be deleted permanently")
+		}
+		if plan.Subtasks > 0 {
+			fmt.Fprintln(out, cli.Count(plan.Subtasks, "done subtask", "done subtasks"), "would go too")
 		}
 	case r.purge:
 		fmt.Fprintln(out, "deleted", r.describe(plan), "permanently")
 	default:
-		fmt.Fprintln(out, "removed", r.describe(plan))
+		fmt.Fprintln(out, "removed", r.describe(plan)+plan.describeEnded())
 	}
 	return out.Flush()
 }

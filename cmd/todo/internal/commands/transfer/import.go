@@ -167,12 +167,28 @@ func importFile(
 	}
 
 	flags.TZ = app.ZoneName(a.Now())
+	preview := func() (api.ImportReport, error) {
+		opt := flags.ImportOptions
+		opt.DryRun = true
+		opt.Key = ""
+		report, _, err := send(ctx, list, flags.format, content, opt)
+		return report, err
+	}
+	asked, err := confirmReveal(ctx, c, cmd, list, flags, preview)
+	if err != nil {
+		return err
+	}
+
 	showImportProgress(cmd.ErrOrStderr(), &flags.ImportOptions)
 	report, _, err := send(ctx, list, flags.format, content, flags.ImportOptions)
 	cli.EndProgress(cmd.ErrOrStderr())
 
 	if e := api.AsError(err); e != nil && e.Import != nil { // the part that was imported can be undone too
 		report = *e.Import
+	}
+
+	if !asked {
+		remarkRevealed(cmd, &report)
 	}
 
 	step := journal.Step{List: report.List, Revs: report.Revs, What: "import " + file}

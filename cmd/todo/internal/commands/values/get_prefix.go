@@ -2,7 +2,9 @@ package values
 
 import (
 	"bufio"
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -29,19 +31,19 @@ type listing struct {
 func getPrefix(
 	ctx context.Context, a *app.App, c *api.Client, cmd *cobra.Command, list, prefix string, opt api.ReadOptions,
 ) error {
-	info, _, err := c.List(ctx, list, opt) // a missing list would look like an empty one
-	if err != nil {
+	info, _, err := c.List(ctx, list, opt)
+	if err != nil && !errors.Is(err, api.CodeNotFound) { // the load says if the list is out of reach
 		return withSharedListAdvice(ctx, a, c, list, err)
 	}
 	all, err := c.LoadValues(ctx, list, api.WatchedValues{Prefix: prefix, Consistency: opt.Consistency})
-	if err == nil && len(all.Put) == 0 { // the list may have been deleted in between
+	if err == nil && len(all.Put) == 0 { // a missing list would look like an empty one
 		_, _, err = c.List(ctx, list, opt)
 	}
 	if err != nil {
 		return withSharedListAdvice(ctx, a, c, list, err)
 	}
 
-	out := listing{List: info.Name, Rev: info.Rev, Position: all.ID, Values: []api.Value{}}
+	out := listing{List: cmp.Or(info.Name, list), Rev: info.Rev, Position: all.ID, Values: []api.Value{}}
 	for _, key := range slices.Sorted(maps.Keys(all.Put)) {
 		out.Values = append(out.Values, rowOf(all.Put[key], a.Output))
 	}
