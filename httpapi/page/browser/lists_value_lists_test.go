@@ -176,6 +176,7 @@ func TestDuplicateKeepsTheKeyOfARenamedValue(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
 	putValue(t, node, "app", "app.ini", "port=1")
+	call(t, node, "PATCH", "/v1/lists/app", object{"values": false})
 	call(t, node, "PATCH", "/v1/lists/app/entries/1", object{"title": "Settings"})
 	call(t, node, "POST", "/v1/lists/app/entries", object{"title": "From a phone", "uid": "0f8fad5b-d9cb-469f-a165-70867728950e"})
 
@@ -184,4 +185,59 @@ func TestDuplicateKeepsTheKeyOfARenamedValue(t *testing.T) {
 	b.waitText("h1", "app copy")
 	b.expect("the keys of the duplicate",
 		`fetch("/v1/lists/app copy/entries").then((r) => r.json()).then((page) => page.entries.map((e) => e.uid ?? "none"))`, "app.ini,none")
+}
+
+func TestValueOffersNoFieldOfAToDo(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	putValue(t, node, "app", "password", "hunter2")
+	b := open(t, node, "/list/app/1")
+	const fields = `[...document.querySelectorAll("aside [data-field]")].filter((e) => e.checkVisibility()).map((e) => e.dataset.field)`
+
+	b.waitValue("aside .notes", "hunter2")
+	b.expect("the fields", fields, "tags,notes")
+	b.expect("a fixed title", query("aside .title")+".readOnly", "true")
+	b.expect("no comments", query("aside form.say")+".hidden", "true")
+	b.saveAtBothWidths("value")
+
+	call(t, node, "PATCH", "/v1/lists/app", object{"values": false})
+	b.wait(query(`aside [data-field="date"]`))
+	b.wait("!" + query("aside .title") + ".readOnly")
+}
+
+func TestPageAsksBeforeValuesReachPhones(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	add(t, node, "app", "Set it up")
+	putValue(t, node, "app", "password", "hunter2")
+	putValue(t, node, "app", "user", "ann")
+	call(t, node, "DELETE", "/v1/lists/app/entries/1", nil)
+	call(t, node, "PATCH", "/v1/lists/app", object{"values": true})
+	b := open(t, node, "/trash")
+	const isMarked = `fetch("/v1/lists/app").then((r) => r.json()).then((list) => Boolean(list.values))`
+
+	b.click("li.row.gone button")
+	b.waitText("dialog", "so 2 values then reach phones")
+	b.saveAtBothWidths("reveal")
+	b.press("Cancel")
+	b.waitQueue(0)
+	b.expect("the mark after no", isMarked, "true")
+
+	b.click("li.row.gone button")
+	b.press("Make it an ordinary list")
+	waitFor(t, "false", func() string { return b.eval(isMarked) })
+}
+
+func TestPageAsksBeforeItRenamesAListOfValues(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	putValue(t, node, "app", "password", "hunter2")
+	b := open(t, node, "/list/app")
+
+	b.fromListMenu("Edit list")
+	b.retype("dialog input[name=name]", "billing")
+	b.waitText("dialog.ask", "Programs that use the name “app” get an error")
+	b.expect("the old name", `fetch("/v1/lists/app").then((r) => r.status)`, "200")
+	b.press("Rename")
+	b.waitText("h1", "billing")
 }

@@ -108,7 +108,7 @@ func TestDetailsShowALifetime(t *testing.T) {
 		command := object{"op": "put", "list": "app", "key": "lock", "value": "n1", "ttl": seconds}
 		call(t, node, "POST", "/v1/batch", object{"commands": []object{command}})
 	}
-	call(t, node, "POST", "/v1/lists", object{"name": "app"}) // in a list of values, there would be no box to tick
+	call(t, node, "POST", "/v1/lists", object{"name": "app", "values": false}) // in a list of values, there would be no box to tick
 	put(86_400)
 	b := open(t, node, "/list/app/1")
 	const note = `aside [data-field="notes"] .skips`

@@ -70,6 +70,7 @@ export interface List {
   colour?: string;
   archived?: boolean;
   values?: boolean; // it is a list of values
+  only_locks?: boolean; // such a list has held nothing but locks
   sections?: string[];
   view?: "list" | "board";
   tz?: string;

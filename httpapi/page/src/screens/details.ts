@@ -17,12 +17,13 @@ import { renderKeyed } from "../ui/screen.ts";
 import { pullToClose } from "../ui/sheet.ts";
 import { unsentComment } from "./comment_form.ts";
 import { type Address, watchEntry } from "./details_entry.ts";
-import { facts } from "./details_facts.ts";
+import { facts, valueFacts } from "./details_facts.ts";
 import { detailsMenu } from "./details_menu.ts";
 import { mayRename } from "./details_notes.ts";
 import { parentLink, subtasks } from "./details_subtasks.ts";
 import { thread } from "./details_thread.ts";
 import { type Menu, passedOption, selectField } from "./fact.ts";
+import { bringInto, staysValue } from "./value_rules.ts";
 import "./details.css";
 
 const words = TEXTS("details");
@@ -48,8 +49,12 @@ function listChooser(e: () => Entry): HTMLElement {
     value: () => e().list,
     options: () => [...lists().keys()].filter(isOffered).map((name) => [name, listTitle(name)]),
     choose(to) {
-      moveToList([e()], to);
-      closeEntry();
+      const moving = e();
+      select.value = moving.list; // until the move is sure
+      bringInto(to, moving, () => {
+        moveToList([moving], to);
+        closeEntry();
+      });
     },
   };
   const select = selectField(menu, isLocked);
@@ -77,6 +82,7 @@ const top = (...parts: HTMLElement[]): HTMLElement =>
   );
 
 function details(e: () => Entry, conflicts: HTMLElement): HTMLElement[] {
+  const takesFields = !staysValue(e());
   const [title, titleProblem] = editor(e, {
     name: "title",
     label: t.title,
@@ -84,7 +90,7 @@ function details(e: () => Entry, conflicts: HTMLElement): HTMLElement[] {
     save: saveTitle,
     mustBeFinished: isValue,
   });
-  effect(() => setProp(title, "readonly", !mayWrite(e().list)));
+  effect(() => setProp(title, "readonly", !mayWrite(e().list) || staysValue(e())));
   const tick = checkbox(() => toggleDone([e()]));
   effect(() => tick.update(e()));
   return [
@@ -93,7 +99,7 @@ function details(e: () => Entry, conflicts: HTMLElement): HTMLElement[] {
     h("div", { class: () => `head p${Math.min(e().priority ?? 0, 4)}`, tabindex: -1 }, tick.node, title, titleProblem),
     h("div", { class: "pinned-title", "aria-hidden": "true", "data-title": () => e().title }),
     conflicts,
-    h("div", { class: "facts" }, ...facts(e), subtasks(e)),
+    h("div", { class: "facts" }, ...(takesFields ? [...facts(e), subtasks(e)] : valueFacts(e))),
     ...thread(e),
   ];
 }
@@ -169,8 +175,9 @@ function entryPanel(first: Address, onMove: (to: Address) => void): HTMLElement 
   });
   const state = (): string => {
     last = known() ?? last;
-    if (known()?.bytes) return "bytes"; // such a value has another row than notes
-    return known() ? "there" : last || isMissing() ? "gone" : "loading";
+    const e = known();
+    if (e) return `there ${Boolean(e.bytes)} ${staysValue(e)}`; // each kind of value has other rows
+    return last || isMissing() ? "gone" : "loading";
   };
   const isShown = ({ list, id }: Address): boolean => list === address().list && id === address().id;
   renderKeyed(panel, state, () => {

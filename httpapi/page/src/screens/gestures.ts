@@ -19,6 +19,7 @@ import {
 } from "../ui/actions.ts";
 import { rowEntries } from "../ui/row.ts";
 import { dragList } from "./list_drag.ts";
+import { staysValue } from "./value_rules.ts";
 import { pickWhen } from "./when_picker.ts";
 
 const text = TEXTS("gestures");
@@ -53,7 +54,7 @@ function settle(row: HTMLElement): void {
 }
 
 /** laterTray returns the buttons of a swipe to the left. A to-do without a date has Delete in place of Tomorrow. */
-function laterTray(row: HTMLElement, hasDate: boolean): HTMLElement {
+function laterTray(row: HTMLElement, entry: Entry): HTMLElement {
   const button = (symbol: string, label: string, act: (e: Entry) => void): HTMLElement => {
     const onclick = (): void => {
       const e = rowEntries.get(row);
@@ -66,7 +67,7 @@ function laterTray(row: HTMLElement, hasDate: boolean): HTMLElement {
   const when = button("today", t.when, (e) => pickWhen([e]));
   const tomorrow = button("morrow", text.tomorrow, (e) => setFields([e], onDay(e, addDays(today(), 1))));
   const remove = button("trash", t.Delete, (e) => deleteEntries([e]));
-  return h("div", { class: "tray later" }, when, hasDate ? tomorrow : remove);
+  return h("div", { class: "tray later" }, !staysValue(entry) && when, entry.date ? tomorrow : remove);
 }
 
 /** swipe moves a row with the finger. To the right it ticks on release, and to the left it stays open with two buttons. */
@@ -74,7 +75,7 @@ function swipe(row: HTMLElement, e: Entry, from: number, toRight: boolean): Gest
   const tick = (): HTMLElement => h("div", { class: "tray finish" }, icon("tick"), e.done ? text.reopen : t.Done);
   let by = 0;
   row.querySelector(".tray")?.remove();
-  const trayWidth = row.appendChild(toRight ? tick() : laterTray(row, Boolean(e.date))).offsetWidth;
+  const trayWidth = row.appendChild(toRight ? tick() : laterTray(row, e)).offsetWidth;
   row.classList.add("swiped", "swiping");
   row.classList.toggle("leftward", !toRight);
   return {

@@ -15,6 +15,7 @@ import { choice, hideWhen, labelled } from "./controls.ts";
 import * as job from "./import_job.ts";
 import { counts, previewRows, receivingLists, remarks, stored } from "./import_report.ts";
 import { section } from "./settings.ts";
+import { askToReveal } from "./value_rules.ts";
 
 const text = TEXTS("import");
 
@@ -236,9 +237,11 @@ function previewStep(chooseFile: () => void): HTMLElement[] {
         ]
       : [];
   };
-  const start = h("button", { class: "button main", disabled: () => !ready(), onclick: job.runImport }, () =>
-    text.start(amount()),
-  );
+  const onclick = async (): Promise<void> => {
+    const revealed = good()?.revealed_values;
+    if (!revealed || (await askToReveal(revealed))) await job.runImport();
+  };
+  const start = h("button", { class: "button main", disabled: () => !ready(), onclick }, () => text.start(amount()));
   const bar = progressBar(text.reading);
   hideWhen(bar, () => !job.previewing());
   const firstRows = () => {

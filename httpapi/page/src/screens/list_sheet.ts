@@ -8,7 +8,7 @@ import { sleep } from "../data/client.ts";
 import { keepTyped } from "../data/drafts.ts";
 import { moveList } from "../data/preferences.ts";
 import { listPath, navigate } from "../data/route.ts";
-import { lists } from "../data/store.ts";
+import { holdsValues, lists } from "../data/store.ts";
 import { isPhone } from "../ui/dock.ts";
 import { findList } from "../ui/list_dialog.ts";
 import { listTitle } from "../ui/list_names.ts";
@@ -18,6 +18,7 @@ import { sheet } from "../ui/sheet.ts";
 import { action, foot } from "./list_parts.ts";
 import { listSettings } from "./list_settings.ts";
 import { guestSheet, muteRow, orderSheet } from "./sharing.ts";
+import { askToRenameList } from "./value_rules.ts";
 
 const words = TEXTS("listSheet");
 
@@ -99,11 +100,13 @@ export function listSheet(list?: string): void {
     dropDraft();
     box.close();
   };
-  const onsubmit = (event: Event): void => {
+  const onsubmit = async (event: Event): Promise<void> => {
     event.preventDefault();
     const [text, chosen] = [name.value.trim(), new FormData(form)];
     problem.textContent = nameProblem(text, list);
     if (problem.textContent) return;
+    const renamesValues = list && holdsValues(list) && text !== ownTitle(list) && nameAndTitle(text).name !== list;
+    if (renamesValues && !(await askToRenameList(list))) return;
     close();
     if (list) void saveList(list, text, String(chosen.get("colour")), chosen.has("mute"));
     else createList(text, String(chosen.get("colour")));

@@ -28,6 +28,7 @@ import { nameAndTitle, nameProblem } from "./list_sheet.ts";
 import { mineTitle } from "./mine.ts";
 import { t } from "../base/messages.ts";
 import type { Entry } from "../base/types.ts";
+import { areToDos, staysValue } from "./value_rules.ts";
 import "./palette.css";
 
 const texts = TEXTS("palette");
@@ -132,7 +133,7 @@ export function rescheduleByKeys(todos: Entry[]): void {
 }
 
 export function promptTitle(e: Entry): void {
-  if (!mayChange([e])) return;
+  if (!mayChange([e]) || !areToDos([e])) return;
   promptText(t.title, e.title, async (text) => {
     const title = text.trim();
     if (title && (await mayRename(e, title))) editEntries([[e, { set: { title } }]], t.changedField.title(title));
@@ -149,12 +150,13 @@ function showBoard(list: string): void {
 export function palette(): void {
   const todos = document.activeElement?.closest(".compose") ? [] : actionTargets(); // the add field is about no to-do
   const remove = document.activeElement?.closest("li.row.open") ? deleteAndMoveOn : deleteEntries;
+  const takeFields = !todos.some(staysValue);
   const entryCommands: Command[] = todos.some((e) => mayWrite(e.list))
     ? [
         { text: t.Done, hint: isSelecting() ? undefined : "space", run: () => toggleDone(todos) },
-        { text: texts.setWhen, hint: "t", run: () => rescheduleByKeys(todos) },
+        ...(takeFields ? [{ text: texts.setWhen, hint: "t", run: () => rescheduleByKeys(todos) }] : []),
         { text: texts.setList, hint: "m", run: () => chooseList(todos) },
-        ...(signedInAs() ? [{ text: words.assign, hint: "@", run: () => chooseAssignee(todos) }] : []),
+        ...(signedInAs() && takeFields ? [{ text: words.assign, hint: "@", run: () => chooseAssignee(todos) }] : []),
         { text: words.section, run: () => chooseSection(todos) },
         { text: t.Delete, hint: TEXTS("keyHelp").deleteKey, run: () => remove(todos) },
         { text: t.tags, hint: isSelecting() ? "#" : undefined, run: () => chooseTag(todos) },

@@ -11,6 +11,7 @@ import { type Change, type Edit, followed, keyOf, references, uidOf } from "../d
 import { holdsValues, putEntry, storedEntry, storedLists } from "../data/store.ts";
 import { isTick } from "../data/ticks.ts";
 import { valuesQuery } from "../ui/values_button.ts";
+import { mayGetToDo } from "./value_rules.ts";
 
 const words = TEXTS("details");
 
@@ -155,6 +156,9 @@ export async function retry(blocked: Change): Promise<void> {
   const c = withoutRefusedParent(followed(blocked, storedLists()));
   if (await wouldReplaceBytes(c)) return;
   const gone = c.kind === "lost" || mayNameOthers(c) ? await findGone(c) : new Set<string>();
+  const isAddedAnew = (edit: Edit): boolean => edit.op === "add" || (c.kind === "lost" && gone.has(keyOf(edit.list, edit.id)));
+  const toValues = c.edits?.find((edit) => holdsValues(edit.list) && isAddedAnew(edit));
+  if (toValues && !(await mayGetToDo(toValues.list))) return; // the node takes whatever is added for a to-do
   if (!blockedChanges().includes(blocked)) return;
   queueAgain(c, gone);
   dequeue(blocked); // last, so that closing the page in between loses nothing

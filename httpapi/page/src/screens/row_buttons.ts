@@ -18,7 +18,7 @@ export function offerRowButtons(main: HTMLElement): void {
   const movable = computed(() => {
     const shown = hovered();
     const e = shown && findEntry(shown.list, shown.id);
-    return e && !e.done && mayWrite(e.list) && !holdsValues(e.list) ? e : undefined;
+    return e && !e.done && mayWrite(e.list) && !holdsValues(e.list) && !e.ttl ? e : undefined;
   });
   const button = (symbol: string, label: string, fits: (e: Entry) => boolean, act: (e: Entry) => void): HTMLElement => {
     const hidden = (e = movable()): boolean => !e || !fits(e);

@@ -5,7 +5,7 @@ import type { Entry } from "../base/types.ts";
 import { computed, effect, h, icon } from "../base/view.ts";
 import { rowKey } from "../data/changes.ts";
 import { route } from "../data/route.ts";
-import { lists, mayWrite } from "../data/store.ts";
+import { holdsValues, lists, mayWrite } from "../data/store.ts";
 import {
   actionTargets,
   deleteEntries,
@@ -92,6 +92,7 @@ export function selectionBar(): HTMLElement {
     });
   const anyList = (test: (list: string) => unknown) => (): unknown =>
     route().view === "list" ? test(route().list) : [...lists().keys()].some(test);
+  const hasToDos = (): boolean => !holdsValues(route().list);
   const hasSections = (list: string): unknown => lists().get(list)?.sections?.length;
   const move = (by: 1 | -1) => (todos: Entry[]) =>
     import("./selection_actions.ts").then((m) => m.moveAllBy(todos, by), toast);
@@ -104,8 +105,8 @@ export function selectionBar(): HTMLElement {
       "div",
       {},
       ending("tick", t.Done, toggleDone),
-      button("today", t.when, ask("reschedule")),
-      button("person", words.assignee, ask("chooseAssignee"), anyList(isShared)),
+      button("today", t.when, ask("reschedule"), hasToDos),
+      button("person", words.assignee, ask("chooseAssignee"), () => hasToDos() && anyList(isShared)()),
       button("section", words.section, ask("chooseSection"), anyList(hasSections)),
       button("lists", t.list, ask("chooseList")),
       button("down", t.moveUp, move(-1), isOrdered),

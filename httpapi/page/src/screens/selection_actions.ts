@@ -12,6 +12,7 @@ import { sectionNames } from "../ui/section_edits.ts";
 import { isShared } from "../ui/sharing.ts";
 import { toast } from "../ui/toast.ts";
 import { type Command, commandDialog } from "./palette.ts";
+import { areToDos } from "./value_rules.ts";
 
 const words = TEXTS("selection");
 
@@ -34,6 +35,7 @@ function choose(label: string, todos: Entry[], field: "assignee" | "section", ch
 
 /** chooseAssignee offers the people who may write the lists of all to-dos. */
 export function chooseAssignee(todos: Entry[]): void {
+  if (!areToDos(todos)) return;
   const people = inAllLists(todos, (list) => (isShared(list) && writersOf(list)) || []);
   const choices = [...people.map((name) => [name, displayName(name)]), ["", words.nobody]];
   if (people.length) choose(words.assignee, todos, "assignee", choices);

@@ -13,6 +13,7 @@ import { type ScreenSpec, emptyState, scroller } from "../ui/screen.ts";
 import { keyOf, lists, mayWrite, pendingListDeletions, storedEntries } from "../data/store.ts";
 import { toast } from "../ui/toast.ts";
 import { deletedListRows, goneRow } from "./trash_rows.ts";
+import { bringInto } from "./value_rules.ts";
 import { valuesButton, valuesQuery } from "../ui/values_button.ts";
 import "./trash.css";
 import { t } from "../base/messages.ts";
@@ -78,9 +79,11 @@ export function screen(): ScreenSpec {
     if (!isWaiting) returnToPlace(e);
     editEntries([[e, { op: "restore" }]], t.wasPutBack(e.title), undefined, { before });
   };
+  const askAndPutBack = (e: Trashed): void =>
+    bringInto(e.list, e, () => putBack(e), subtasks.filter((sub) => sub.list === e.list && sub.parent === e.id));
   each(list, shown, (e) => keyOf(e.list, e.id), (e) => {
     let latest = e;
-    const restoreButton = h("button", { disabled: () => !mayWrite(e.list), onclick: () => putBack(latest) }, t.putBack);
+    const restoreButton = h("button", { disabled: () => !mayWrite(e.list), onclick: () => askAndPutBack(latest) }, t.putBack);
     const node = goneRow(e.title, e.deleted, restoreButton, h("span", {}, listDot(() => e.list), h("bdi", {}, listTitle(e.list))), commentCount(e) > 0 && h("span", {}, t.comments(commentCount(e))));
     return { node, update: (now: Trashed) => void (latest = now) };
   });
