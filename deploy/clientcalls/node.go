@@ -1,6 +1,7 @@
 package clientcalls
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -15,9 +16,12 @@ import (
 // mustSucceed has calls whose made-up arguments a node accepts. They cover each kind of answer that a node gives.
 var mustSucceed = strings.Fields(`
 	PutValue GetValue GetValues DeleteValue DeleteValues DeleteEntry DeleteList DeleteComment PurgeEntry PurgeList Unshare
-	AddEntry PatchEntry Entry Entries Lists LoadValues WithLock Attach ExportAll Backup ClusterVersion
+	AddEntry PatchEntry Entry Entries AllLists LoadValues WithLock Attach Attachment ExportAll Backup ClusterVersion
 	Cluster Clock Hash Registry Where Settings RaftLog Session Provider People Tokens NewToken MakeFeed MakeLink ResetPerson
 	SetDisplayName Mute DismissPerson Ready Live SignOut`)
+
+// ownWords has the text for each call that refuses the name of a list and a person.
+var ownWords = map[string]string{"Backup": "stale", "SetDisplayName": "The admin"}
 
 // WantAllAccepted makes every call at a real cluster, and checks that the client takes no answer for another program's.
 // The client must have an admin's session, which the last call ends.
@@ -32,7 +36,7 @@ func WantAllAccepted(t *testing.T, c *api.Client) {
 		if err := prepare(ctx, c, name, word); err != nil {
 			t.Fatalf("the preparation of %s failed: %v", name, err)
 		}
-		err := Call(ctx, c, name, word)
+		err := Call(ctx, c, name, cmp.Or(ownWords[name], word))
 		cancel()
 
 		failure := api.AsError(err)
@@ -44,7 +48,7 @@ func WantAllAccepted(t *testing.T, c *api.Client) {
 }
 
 // prepare creates a list and a person with a name. The list is shared with the person. Unless the call takes a lock, the list has
-// a to-do with that key and a comment.
+// a to-do with that key and an attached file.
 func prepare(ctx context.Context, c *api.Client, call, name string) error {
 	_, personErr := c.AddPerson(ctx, api.NewPerson{Name: name})
 	shareErr := c.Share(ctx, name, name, "read")
@@ -54,6 +58,6 @@ func prepare(ctx context.Context, c *api.Client, call, name string) error {
 
 	put := api.Command{Op: "put", List: name, Key: name, Title: &name}
 	_, putErr := c.Apply(ctx, api.Batch{Commands: []api.Command{put}}, api.WriteOptions{})
-	_, _, commentErr := c.AddComment(ctx, name, 1, name, api.WriteOptions{})
-	return errors.Join(personErr, shareErr, putErr, commentErr)
+	_, _, attachErr := c.Attach(ctx, name, 1, name, strings.NewReader(name), api.WriteOptions{})
+	return errors.Join(personErr, shareErr, putErr, attachErr)
 }

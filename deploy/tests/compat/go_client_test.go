@@ -28,5 +28,18 @@ func TestGoClientRecognisesTheLatestRelease(t *testing.T) {
 	admin, err := api.NewClient([]string{n.HTTP}, api.Options{Token: session})
 	check(t, err)
 	defer admin.Close()
+
+	// These calls refuse made-up arguments.
+	_, _, err = admin.Import(soon(t), "home", "todotxt", strings.NewReader("Milk\n"), api.ImportOptions{})
+	check(t, err)
+	file, err := admin.Export(soon(t), "home", "csv", "", api.ReadOptions{})
+	check(t, err)
+	check(t, file.Close())
+	_, err = admin.Quick(soon(t), api.Quick{Text: "Milk tomorrow"})
+	check(t, err)
+	_, err = admin.AddProgram(soon(t), api.NewProgram{Name: "billing"})
+	check(t, err)
+	check(t, admin.EndProgramTokens(soon(t), "billing"))
+
 	clientcalls.WantAllAccepted(t, admin)
 }
