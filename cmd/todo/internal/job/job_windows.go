@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"os"
+	"runtime"
 	"syscall"
 	"unsafe"
 
@@ -97,6 +98,10 @@ func resume(pid uint32) error {
 func setLimits(group windows.Handle, flags uint32) error {
 	var limits windows.JOBOBJECT_EXTENDED_LIMIT_INFORMATION
 	limits.BasicLimitInformation.LimitFlags = flags
+	var pinner runtime.Pinner // the address is passed as a number, so limits must not move with the stack
+	pinner.Pin(&limits)
+	defer pinner.Unpin()
+
 	_, err := windows.SetInformationJobObject(group, windows.JobObjectExtendedLimitInformation,
 		uintptr(unsafe.Pointer(&limits)), uint32(unsafe.Sizeof(limits)))
 	return err
