@@ -234,8 +234,8 @@ func (r *reading) readDayOfMonth(words []string, introduced bool) int {
 	i := prefixLen(words, "the")
 	position, isPosition := positionWords[wordAt(words, i)]
 	_, hasWeekday := weekdays[wordAt(words, i+1)]
-	isLastDay := position == -1 && wordAt(words, i+1) == "day"
-	namesDay := hasWeekday || isLastDay
+	isFirstOrLast := position == 1 || position == -1
+	namesDay := hasWeekday || isFirstOrLast && wordAt(words, i+1) == "day"
 	if isPosition && namesDay && prefixLen(words[i+2:], "of", "in") > 0 {
 		n := r.readPositionInMonth(words[i:])
 		if n == 0 {
@@ -267,7 +267,7 @@ func (r *reading) readDayOfMonth(words []string, introduced bool) int {
 // The caller has checked the first three words. It returns the number of words read, 0 for none.
 func (r *reading) readPositionInMonth(words []string) int {
 	position := positionWords[words[0]]       // "first" is 1, and "last" is -1
-	weekday, hasWeekday := weekdays[words[1]] // without a weekday, the words are "last day"
+	weekday, hasWeekday := weekdays[words[1]] // without a weekday, the words are "first day" or "last day"
 	month := months[wordAt(words, 3)]         // 0 for none
 
 	today := r.today()
@@ -287,23 +287,25 @@ func (r *reading) readPositionInMonth(words []string) int {
 	}
 	yearless := month != 0 && year == 0
 
-	day := first.AddDate(0, 1, -1) // the last of the month
-	if hasWeekday {
-		day = nthWeekday(first, position, weekday)
+	dayIn := func(first time.Time) time.Time {
+		switch {
+		case hasWeekday:
+			return nthWeekday(first, position, weekday)
+		case position == 1:
+			return first
+		}
+		return first.AddDate(0, 1, -1)
 	}
-	if day.Before(today) && yearless { // this year's has passed, which the last day of a coming month never has
+	if dayIn(first).Before(today) && yearless { // this year's has passed
 		first = first.AddDate(1, 0, 0)
-		day = nthWeekday(first, position, weekday)
 	}
 
+	day := dayIn(first)
 	if day.Month() != first.Month() || !r.setDate(day) { // the month may lack a fifth Monday
 		return 0
 	}
 	if yearless { // the user may have meant a year earlier
-		r.pastDay = first.AddDate(-1, 1, -1)
-		if hasWeekday {
-			r.pastDay = nthWeekday(first.AddDate(-1, 0, 0), position, weekday)
-		}
+		r.pastDay = dayIn(first.AddDate(-1, 0, 0))
 	}
 	r.confidence += fullConfidence
 	return n

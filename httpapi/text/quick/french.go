@@ -5,6 +5,8 @@ var french = language{
 	ignoresAccents: true,
 	clauseStarters: set("the a my"),
 	shortDays:      dictionary(`mar=tuesday, mer=wednesday, jeu=thursday, sam=saturday`),
+	unreadRepeat: "La répétition avec «\u00a0%s\u00a0» n’a pas été entièrement comprise et reste dans le titre. " +
+		"Essaie «\u00a0tous les jours à 8h\u00a0» ou «\u00a0tous les lundis jusqu’au 31 janvier\u00a0».",
 	reminders: reminders(
 		`(?:et )?(?:(?:rappelle|rappelez|previens|prevenez)(?:[- ]le)?[- ](?:moi|nous)|(?:me|nous) (?:le )?(?:rappeler|prevenir)|`+
 			`(?:avec )?(?:un )?rappel) (.+) (?:avant|a l'avance|en avance|plus tot)`,

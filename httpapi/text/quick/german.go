@@ -7,6 +7,8 @@ var german = language{
 	dotOrdinals: true,
 	verbEndings: []string{"en", "ern", "eln", "tun"},
 	shortDays:   dictionary(`mo=monday, di=tuesday, mi=wednesday, do=thursday, fr=friday, sa=saturday, so=sunday`),
+	unreadRepeat: `Die Wiederholung mit „%s“ wurde nicht ganz verstanden und bleibt im Titel. ` +
+		`Schreib sie wie „jeden Tag um 8 Uhr“ oder „jeden Montag bis 31.1.“.`,
 	reminders: reminders(
 		`(?:und )?(?:bitte )?(?:erinnere? (?:mich|uns)(?: bitte)?|(?:mit )?erinnerung|erinnern) (.+) vorher(?: daran| dran)?|`+
 			`(?:und )?(?:bitte )?(?:mich |uns )?(.+) vorher (?:daran |dran )?erinnern`,

@@ -20,6 +20,7 @@ type language struct {
 	spellings      []idiom           // apply before all else, and join the words that idioms treat as one: "9 h 30"
 	clauseStarters map[string]bool   // more words that start a new part of the title after a phrase
 	reminders      *reminderWords
+	unreadRepeat   string // the remark for words that stay in the title although they ask for a repeat
 	ignoresAccents bool
 	dotOrdinals    bool     // "3." means 3rd
 	verbEndings    []string // a verb may follow a date at the end of the line

@@ -128,6 +128,12 @@ func (l *line) unreadDay(words []string, taken []run, merged *reading) string {
 			}
 		}
 
+		if afterRun && merged.freq != "" {
+			if i := l.unreadRepeatDay(words, from, to, merged.freq); i >= 0 { // every week on tu
+				return l.typedWord(i)
+			}
+		}
+
 		if beforeRun {
 			from = taken[n].to
 		}

@@ -13,6 +13,7 @@
 //   - A phrase counts at the end of the line, and elsewhere only if the words around it leave no doubt (context.go).
 //   - If a date is found but other date-like text would stay in the title, all dates stay as typed (leftover.go). The same goes
 //     for a phrase with two meanings, such as 5/6. Result.Remarks explains why.
+//   - A repeat is never taken without its days, and one that is not understood gets a remark (unread_repeat.go).
 //   - If the title would be empty, the entire line is the title.
 //
 // Dates without a year and weekdays mean their next occurrence, but a repeat may count from a day that has passed (years.go).
@@ -154,11 +155,15 @@ func (l *line) parse(opts Options) Result {
 	l.labelPhrases(found.marks[:found.phrases]) // so that title and parts know which words were used
 	if remark != "" {
 		res.Remarks = []string{remark}
+	} else if res.Repeat == "" {
+		res.Remarks = append(res.Remarks, l.unreadRepeatRemarks()...)
 	}
 	res.Remarks = append(res.Remarks, l.attributeRemarks()...)
 	res.Title = l.title()
 	if res.Title == "" { // a to-do needs a title, so a line such as "tomorrow" is the title itself
-		return asTyped(l.text)
+		res = asTyped(l.text)
+		res.Remarks = l.unreadRepeatRemarks()
+		return res
 	}
 	res.Tags = l.tags
 	res.Parts = l.parts()

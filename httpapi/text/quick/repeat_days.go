@@ -186,6 +186,9 @@ func (r *reading) onPlaces(words []string) int {
 			nths[len(nths)-1] = positionWords[words[n-1]] - dayMarker
 			end = n + 1
 			continue
+		case word == "day" && n > 0 && positionWords[words[n-1]] == 1: // first day
+			end = n + 1
+			continue
 		case len(list) == 5 && len(nths) == 1 && days == nil: // a working week, as in "last weekday"
 			for _, weekday := range list {
 				days = append(days, byDay[weekday])

@@ -5,6 +5,8 @@ var spanish = language{
 	ignoresAccents: true,
 	clauseStarters: set("the a my"),
 	shortDays:      dictionary(`mar=tuesday, dom=sunday`),
+	unreadRepeat: `La repetición con «%s» no se ha entendido del todo y se queda en el título. ` +
+		`Prueba con «cada día a las 8» o «cada lunes hasta el 31 de enero».`,
 	reminders: reminders(
 		`(?:y )?(?:(?:recuerda|recordar|avisar?)(?:me|nos)?(?:lo)?|(?:con )?(?:un )?(?:recordatorio|aviso)) `+
 			`(?:(.+) antes|con (.+) de (?:antelacion|anticipacion))`,
