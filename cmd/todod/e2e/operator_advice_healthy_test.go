@@ -72,7 +72,7 @@ func adviseTwice(t *testing.T) {
 	fresh.terminate()
 	wantSafeAdvice(t, 4, "no node answers at "+fresh.HTTP, "join", fresh.HTTP, "--server", n3.HTTP)
 	lone := startSole(t, "n9")
-	wantSafeAdvice(t, 5, fresh.HTTP+": run 'todod token' on a member", "join", fresh.HTTP, "--server", lone.HTTP, "--timeout", "3s")
+	wantSafeAdvice(t, 5, "If it is, run 'todod token' on a member", "join", fresh.HTTP, "--server", lone.HTTP, "--timeout", "3s")
 	wantSafeAdvice(t, 5, "start todod", "join", n1.HTTP, "--server", fresh.HTTP, "--timeout", "1s")
 	g.waitVoters(3)
 

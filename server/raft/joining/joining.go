@@ -72,6 +72,8 @@ type Answer struct {
 	OldCopy bool `json:",omitempty"`
 	// Starting says that Version may be too low, because the node or its cluster is still starting.
 	Starting bool `json:",omitempty"`
+	// Unused says that the node is an empty cluster of one, so it could join another cluster.
+	Unused bool `json:",omitempty"`
 
 	// Only a node that has proved a secret gets these.
 	Address  json.RawMessage `json:",omitempty"` // a server.ClusterAddress
