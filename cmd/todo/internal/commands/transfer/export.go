@@ -2,6 +2,7 @@
 package transfer
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -24,17 +25,34 @@ const zipFormat = "zip"
 
 func exportFormats() []string { return append(format.Names(), zipFormat) }
 
-// exportFormat returns the requested format or else infers it from the file name.
-func exportFormat(name, file string) (string, error) {
-	if err := checkFormat(name, exportFormats()); err != nil || name != "" {
-		return name, err
+// exportFormat returns the format of an export: that of --format, of the file's name or of a typed --output, or else JSON.
+func exportFormat(cmd *cobra.Command, name, file, output string) (string, error) {
+	if err := checkFormat(name, exportFormats()); err != nil {
+		return "", err
 	}
+	name = cmp.Or(name, formatOfFile(file))
+	switch {
+	case !cli.Typed(cmd, "output"):
+		return cmp.Or(name, format.JSON), nil
+	case name == "" && !slices.Contains(exportFormats(), output):
+		return "", cli.UsageError("an export cannot be written as %s: give --format, with one of %s",
+			output, strings.Join(exportFormats(), ", "))
+	case name == "":
+		return output, nil
+	case name != output:
+		cli.RemarkUnused(cmd, "--format or the name of the file chooses "+name, "output")
+	}
+	return name, nil
+}
+
+// formatOfFile returns the format that the suffix of a file stands for, or "".
+func formatOfFile(file string) string {
 	for _, name := range exportFormats() {
 		if suffix := format.Find(name).Suffix; suffix != "" && strings.EqualFold(filepath.Ext(file), suffix) {
-			return name, nil
+			return name
 		}
 	}
-	return format.JSON, nil
+	return ""
 }
 
 func checkFormat(name string, names []string) error {
@@ -80,7 +98,7 @@ Standard error says what the file leaves out.`,
 			"  todo export --all lists.zip",
 		Args: listUnlessAll(&all, 0), ValidArgsFunction: listAndFile(a),
 	}
-	formatFlag(cmd, &name, exportFormats(), "from the name of the file, else json")
+	formatFlag(cmd, &name, exportFormats(), "from the name of the file or --output, else json")
 	cmd.Flags().BoolVar(&all, "all", false, "export all lists that you own")
 	cmd.Flags().StringVar(&filesDir, "attachments", "", "also download the attached files into the folder `DIR`")
 	_ = cmd.MarkFlagDirname("attachments")
@@ -90,14 +108,16 @@ Standard error says what the file leaves out.`,
 		if len(args) == 2 || onlyFile {
 			file = args[len(args)-1]
 		}
+		name, err := exportFormat(cmd, name, file, a.Output)
+		if err != nil {
+			return err
+		}
 		if isFileName(file) { // the node may take long to prepare the file
 			cli.ShowProgress(cmd.ErrOrStderr(), "preparing the export")
 			defer cli.EndProgress(cmd.ErrOrStderr())
 		}
 		var download *api.Download
-		name, err := exportFormat(name, file)
 		switch {
-		case err != nil:
 		case !all:
 			list = a.FullListName(ctx, c, args[0])
 			download, err = c.Export(ctx, list, name, app.ZoneName(a.Now()), opt)
