@@ -9,6 +9,7 @@ import (
 
 	"todod/cmd/todo/internal/app"
 	"todod/httpapi/text/quick"
+	"todod/server/calendar/recur"
 )
 
 // NoDateWord is the word that stands for the absence of a date.
@@ -66,7 +67,7 @@ func FromWords(a *app.App, words []string, date, repeat string) quick.Result {
 	text := strings.Join(words, " ")
 	options := a.QuickOptions()
 	// First try the words as a single field: no date, a priority, a time or a day.
-	if text == NoDateWord {
+	if text == NoDateWord || strings.EqualFold(text, "no date") {
 		return quick.Result{Date: NoDateWord}
 	}
 	if priority := priorityOf(text); priority != 0 {
@@ -89,6 +90,10 @@ func FromWords(a *app.App, words []string, date, repeat string) quick.Result {
 	options.Date = date
 	withRepeat.Date = date
 	parsed := quick.Parse(dummyTitle+" "+text, options)
+	if first := firstDayOfRepeat(parsed, date, options.At); first != "" {
+		options.Date = first
+		parsed = quick.Parse(dummyTitle+" "+text, options) // an end such as "for 3 weeks" counts from that day
+	}
 	if parsed.Repeat == "" { // the to-do keeps its repeat, which can decide the year of a date
 		parsed = quick.Parse(dummyTitle+" "+text, withRepeat)
 	}
@@ -98,6 +103,39 @@ func FromWords(a *app.App, words []string, date, repeat string) quick.Result {
 	}
 	return parsed
 }
+
+// firstDayOfRepeat returns the day to which a typed repeat such as "every thursday" moves a to-do that is due on date. It
+// returns "" if the words give a date themselves, or if the repeat names no days or includes that date.
+// The day is the first from today on, as in 'todo add'. But if date is over a week, month or year ahead,
+// whichever is the repeat's unit, that start was chosen, and the day is the first after it.
+func firstDayOfRepeat(parsed quick.Result, date string, now time.Time) string {
+	due, err := time.Parse(time.DateOnly, date)
+	hasTypedDate := slices.ContainsFunc(parsed.Parts, func(part quick.Part) bool { return part.As == quick.Date })
+	if err != nil || hasTypedDate || !strings.Contains(parsed.Repeat, ";BY") {
+		return ""
+	}
+	rule := ruleEnd.ReplaceAllString(parsed.Repeat, "") // it may have been counted from the old date
+	fromDue, ok := recur.First(rule, due)
+	if !ok || fromDue.Equal(due) {
+		return ""
+	}
+
+	today := time.Date(now.Year(), now.Month(), now.Day(), 0, 0, 0, 0, time.UTC)
+	periodEnd := today.AddDate(0, 0, 7)
+	switch {
+	case strings.Contains(rule, "FREQ=MONTHLY"):
+		periodEnd = today.AddDate(0, 1, 0)
+	case strings.Contains(rule, "FREQ=YEARLY"):
+		periodEnd = today.AddDate(1, 0, 0)
+	}
+	if fromToday, ok := recur.First(rule, today); ok && !due.After(periodEnd) {
+		return fromToday.Format(time.DateOnly)
+	}
+	return fromDue.Format(time.DateOnly)
+}
+
+// ruleEnd matches the end of an RRULE.
+var ruleEnd = regexp.MustCompile(`;UNTIL=\w+`)
 
 // namesDay reports whether a line gives its date itself. A time alone only implies one.
 func namesDay(parsed quick.Result, o quick.Options) bool {
