@@ -14,11 +14,13 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/creack/pty"
 
 	"todod/cmd/localnode"
 	"todod/deploy/need"
+	"todod/httpapi/api"
 )
 
 var enter = []string{""}
@@ -121,6 +123,36 @@ func TestOfferComesAtOnceIfAllAddressesRefuse(t *testing.T) {
 	h.want("add home tea", enter, 5, "kept: home tea", "!still trying")
 	h.want("ls", nil, 5, "nothing answers at "+h.node.HTTP+", ", "!still trying")
 	h.want("TODO_TIMEOUT=2s add home jam --yes", nil, 5, "still trying")
+}
+
+func TestLineIsKeptWithoutAMajority_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
+	h := newHousehold(t, "add home milk")
+	second := &household{t: t}
+	var err error
+	second.node, err = localnode.New(h.node.Program, t.TempDir(), "n2", "--join", h.node.HTTP)
+	must(t, err)
+	second.start()
+	defer second.node.Kill()
+
+	c := h.node.Client()
+	defer c.Close()
+	await := func(holds func(api.Cluster) bool) {
+		for cluster, _ := c.Cluster(t.Context()); !holds(cluster); cluster, _ = c.Cluster(t.Context()) {
+			time.Sleep(20 * time.Millisecond)
+		}
+	}
+	await(func(cluster api.Cluster) bool { return len(cluster.Members) == 2 && !cluster.Members[1].NonVoter })
+	second.node.Kill()
+	await(func(cluster api.Cluster) bool { return cluster.Leader == "" })
+
+	h.want("add home tea", enter, 5, "no leader", "kept: home tea")
+	h.want("TODO_LIST=home add buy jam", enter, 5, "kept: buy jam")
+	h.want("add home unwanted --yes", nil, 5, "nothing was stored")
+	second.start()
+	h.script("add home last")
+	h.want("lists", nil, 0, "sent a kept line")
+	h.wantTodos("home: buy jam", "home: last", "home: milk", "home: tea")
 }
 
 // Traefik answers 404 while the node's container restarts. That is neither a missing to-do nor a refusal of the line.

@@ -27,9 +27,9 @@ func TestHintsAtTerminal(t *testing.T) {
 	}{
 		{"", "ls", 0, "Oat milk", true},
 		{"", "ls -o json", 0, "Oat milk", true},
-		{"bob", "add shop apples", 0, "add it with -l shop", true},
-		{"bob", "add red apples", 0, "stays in the title", false},
-		{"", "add shop apples", 0, "stays in the title", false},
+		{"bob", "add shop apples", 1, `add "apples" to shop`, true},
+		{"bob", "add new apples", 0, "Which one?", false},
+		{"", "add shop apples", 0, "Which one?", false},
 		{"", "rm shop -f milk", 1, "shop 6: Oat milk", true},
 		{"", "edit shop 6 --tag cheap", 0, "--tag removed #organic", true},
 		{"", "edit shop 6 --tag cheap,organic", 0, "removed", false},

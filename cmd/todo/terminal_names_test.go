@@ -37,7 +37,7 @@ func TestLooseNamesAtTerminal(t *testing.T) {
 		{"", "done move 7 -o json", "/move/entries/7", ""},
 		{"", "mv home 2 move", `"Move"`, ""},
 		{"", "import move pack.txt", "/Move/import", "due:2030-12-19"},
-		{"home", "add move Tape", "/home/entries", "add it with -l Move"},
+		{"home", "add move Tape", "", `add "Tape" to Move`},
 
 		{"", "done sofa", "/Move/entries/7", ""},
 		{"", "edit sell sofa --priority 1", "/Move/entries/7", ""},
