@@ -52,11 +52,8 @@ func splitBesideDefault(
 
 // isListOfTodos reports whether a list exists and is no list of values. It fails only if no node could answer.
 func isListOfTodos(ctx context.Context, c *api.Client, name string) (bool, error) {
-	list, err := app.LookUpList(ctx, c, name)
-	if e := api.AsError(err); e != nil && e.Retryable() {
-		return false, err
-	}
-	return err == nil && !list.Values, nil
+	list, _, err := app.LookUpList(ctx, c, name)
+	return list.Name != "" && !list.Values, err
 }
 
 // askAboutFirstWord asks whether the first word of a line is its list or begins its title, and returns that addition.
