@@ -22,7 +22,7 @@ func Names() (names []string) {
 }
 
 // Call calls a method with made-up arguments, and returns its error. Each text is word, and each number is 1. Of a struct,
-// only the fields Name and Title are set. Call takes one step of an iterator, and closes a download.
+// only the fields Name and Title are set. A function does nothing. Call takes one step of an iterator, and closes a download.
 func Call(ctx context.Context, c *api.Client, name, word string) error {
 	method := reflect.ValueOf(c).MethodByName(name)
 	args := []reflect.Value{reflect.ValueOf(ctx)}
@@ -56,8 +56,7 @@ func firstError(iterator reflect.Value) reflect.Value {
 
 // madeUp returns an argument of a type.
 func madeUp(typ reflect.Type, word string) reflect.Value {
-	work := func(context.Context, uint64) error { return nil }
-	known := []any{word, []string{word}, 1, uint64(1), int64(len(word)), time.Second, time.Now().Add(time.Hour), work}
+	known := []any{word, []string{word}, 1, uint64(1), int64(len(word)), time.Second, time.Now().Add(time.Hour)}
 	for _, value := range known {
 		if reflect.TypeOf(value) == typ {
 			return reflect.ValueOf(value)
@@ -65,6 +64,15 @@ func madeUp(typ reflect.Type, word string) reflect.Value {
 	}
 	if typ == reflect.TypeFor[io.ReadSeeker]() {
 		return reflect.ValueOf(strings.NewReader(word))
+	}
+
+	if typ.Kind() == reflect.Func {
+		return reflect.MakeFunc(typ, func([]reflect.Value) (results []reflect.Value) {
+			for result := range typ.Outs() {
+				results = append(results, reflect.Zero(result))
+			}
+			return results
+		})
 	}
 
 	value := reflect.New(typ).Elem()
