@@ -97,6 +97,9 @@ var newRefusal = regexp.MustCompile(`(?s)^\w+ add .* may be the list or begin th
 	`^\S+ \w+ .* -f .*: there is no list of that name|` +
 	`^\S+ postpone .* is done, so nothing was postponed`)
 
+// newRemark matches the remark about a repeat that stays in the title, which the latest release lacks.
+var newRemark = regexp.MustCompile(`(?m)^the repeat with .* was not fully understood.*\n`)
+
 // A line that works with the latest release has the same output today. One that fails keeps its exit code.
 func TestScriptsDoTheSame(t *testing.T) {
 	t.Parallel()
@@ -116,6 +119,7 @@ func TestScriptsDoTheSame(t *testing.T) {
 		if is.code != 0 && newRefusal.MatchString(line+" "+is.stderr) { // the old cluster must stay unchanged too
 			continue
 		}
+		is.stderr = newRemark.ReplaceAllString(is.stderr, "")
 		was := before.run(line)
 		if is.code != was.code || was.code == 0 && is != was {
 			t.Fatalf("line %d, %s:\nwas %+v\nis  %+v", i, line, was, is)
