@@ -51,9 +51,6 @@ func newOrders(c *Certificates, node Node, port int) *orders {
 	return o
 }
 
-// accounts returns the storage folder in which certmagic keeps the ACME account.
-func (o *orders) accounts() string { return "acme/" + certmagic.StorageKeys.Safe(o.issuer) + "/users" }
-
 // readRoots reads the root certificates for verifying the ACME server.
 func readRoots(file string) (*x509.CertPool, error) {
 	text, err := os.ReadFile(file)

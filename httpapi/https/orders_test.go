@@ -136,9 +136,6 @@ func TestOrdersOfACluster_Race_Slow(t *testing.T) {
 	renew(0, 0)
 	must(t, o.storage.Delete(ctx, schedules)) // as if adviceInterval had passed
 	renew(1, 0)
-	if !o.storage.Exists(ctx, o.accounts()) {
-		t.Error("the account was not found, so renewals do not name the certificate that they replace")
-	}
 
 	// After a theft, the ACME server accepts neither key.
 	var stolen []string

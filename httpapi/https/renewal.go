@@ -174,10 +174,8 @@ func (o *orders) order(ctx context.Context, host string, dns *solver, first bool
 		}
 	}
 	cfg := o.config(host, dns)
-	// certmagic names it only for an unwrapped issuer. That one would ask for an e-mail address if there were no account.
-	if !first || !o.storage.Exists(ctx, o.accounts()) {
-		cfg.Issuers[0] = nonInteractiveIssuer{cfg.Issuers[0].(*certmagic.ACMEIssuer)}
-	}
+	cfg.DisableARI = !first
+	cfg.Issuers[0] = nonInteractiveIssuer{cfg.Issuers[0].(*certmagic.ACMEIssuer)}
 	return cfg.RenewCertSync(ctx, host, true) // it also obtains a first certificate
 }
 
