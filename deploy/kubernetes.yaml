@@ -92,6 +92,8 @@ spec:
             # The full name, because the cluster's CA signs only names in private domains such as .local.
             - {name: TODOD_ADVERTISE_HTTP, value: "https://$(TODOD_ID).todod-nodes.$(NAMESPACE).svc.cluster.local:5454"}
             - {name: TODOD_ADVERTISE_RAFT, value: "$(TODOD_ID).todod-nodes:7454"}
+            - {name: TODOD_BACKUP_DIR, value: /data/backups}
+            - {name: TODOD_KEEP, value: "2"} # daily backups, which share the volume with the data
             - {name: TODOD_BOOTSTRAP_EXPECT, value: "3"}
             - {name: TODOD_JOIN, value: "todod-0.todod-nodes:7454,todod-1.todod-nodes:7454,todod-2.todod-nodes:7454"}
             - {name: TODOD_SECRET_FILE, value: /secret/secret}

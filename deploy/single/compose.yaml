@@ -1,6 +1,7 @@
 # One node behind Caddy, with daily backups. Point a name to this machine, and run in this folder:
 #
 #   echo DOMAIN=todo.example.org > .env
+#   docker volume create todod-single_data
 #   docker compose up --build --detach
 #   docker compose exec todod /todod user add ann    # prints a link for you
 #
@@ -53,4 +54,6 @@ networks:
 
 volumes:
   data:
+    external: true # so that 'docker compose down --volumes' deletes neither the lists nor their backups
+    name: ${COMPOSE_PROJECT_NAME:-todod-single}_data # the name that it has always had
   caddy:

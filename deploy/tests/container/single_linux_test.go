@@ -47,6 +47,7 @@ func TestSingleNode(t *testing.T) {
 		{"forged address", in.forgeAddress},
 		{"tick during a restart", func() { in.tickDuringRestart(502) }},
 		{"new containers and network", in.recreate},
+		{"down with volumes", in.removeVolumes},
 		{"power failure", in.reboot},
 		{"upgrade and go back", in.upgradeAndGoBack},
 		{"backup through pipes", in.backUpAndRestore},
@@ -129,7 +130,13 @@ func (in *installation) start() {
 	_, err := output(unnamed)
 	in.want(fmt.Sprint(err), "into the file .env")
 
+	in.run("docker", "volume", "create", "todod-single_data")
 	in.do("up --build --detach --wait")
+	in.trustCaddy()
+}
+
+// trustCaddy copies the certificate of Caddy's authority to where the clients read it.
+func (in *installation) trustCaddy() {
 	waitFor(in.t, "Caddy's authority", func() error {
 		_, err := output(in.compose("cp", "caddy:/data/caddy/pki/authorities/local/root.crt", "proxy.crt"))
 		return err
@@ -243,6 +250,16 @@ func (in *installation) recreate() {
 	in.do("up --detach")
 	in.wantMilk()
 	in.run("docker", "rm", "--force", "other")
+}
+
+// removeVolumes deletes Caddy's volume, so that Caddy makes a new authority. The lists and their backups stay.
+func (in *installation) removeVolumes() {
+	in.do("exec -T todod /todod backup /data/backups/kept.backup")
+	in.do("down --volumes")
+	in.do("up --detach --wait")
+	in.trustCaddy()
+	in.wantMilk()
+	in.do("exec -T todod /todod verify /data/backups/kept.backup")
 }
 
 func (in *installation) reboot() {
