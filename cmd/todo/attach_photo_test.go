@@ -26,10 +26,30 @@ func TestAttachRemovesTheLocationUnlessExact(t *testing.T) {
 	if h.script("attach home 1 --get 2 -") != string(original) {
 		t.Error("--exact has changed the photo")
 	}
+}
 
-	heic := filepath.Join(t.TempDir(), "tap.heic")
-	must(t, os.WriteFile(heic, []byte("\x00\x00\x00\x18ftypheic"), 0o600))
-	if out := h.script("attach home 1 '" + heic + "'"); !strings.Contains(out, "keeps its location") {
-		t.Errorf("attach says %q, want a word that a HEIC cannot be cleaned", out)
+func TestAttachAsksBeforeItSendsWhatItCannotClean(t *testing.T) {
+	h := newHousehold(t, "add home Tap")
+	const text, heic = "internal/photo/testdata/plain.txt", "internal/photo/testdata/ask.heic"
+	h.wantRemark("attach home 1 "+text+" "+heic, 2, "--exact")
+	h.want("attach home 1 "+heic, []string{"n"}, 1, "where it was taken")
+	h.want("attach home 1 "+heic, []string{""}, 1)
+	if shown := h.script("show home 1"); strings.Contains(shown, "ask.heic") || strings.Contains(shown, "plain.txt") {
+		t.Fatalf("a file was sent without consent:\n%s", shown)
 	}
+
+	h.want("attach home 1 "+heic, []string{"y"}, 0, "ask.heic")
+	h.wantRemark("attach home 1 --exact "+heic, 0, "")
+	h.wantRemark("attach home 1 "+text, 0, "")
+}
+
+func TestAttachMeasuresAPhotoAfterCleaning(t *testing.T) {
+	h := newHousehold(t, "add home Tap")
+	photo, err := os.ReadFile("internal/photo/testdata/gps.jpg")
+	must(t, err)
+	withVideo := filepath.Join(t.TempDir(), "motion.jpg")
+	must(t, os.WriteFile(withVideo, append(photo, make([]byte, 11<<20)...), 0o600))
+
+	h.wantRemark("attach home 1 --exact '"+withVideo+"'", 2, "more than 10 MiB")
+	h.wantRemark("attach home 1 '"+withVideo+"'", 0, "without its location")
 }

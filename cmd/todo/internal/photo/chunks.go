@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/binary"
 	"hash/crc32"
-	"regexp"
 	"slices"
 	"strings"
 )
@@ -19,9 +18,6 @@ var (
 	pngChunks  = strings.Fields("CgBI IHDR PLTE IDAT IEND tRNS gAMA cHRM sRGB iCCP cICP mDCV cLLI sBIT bKGD pHYs acTL fcTL fdAT")
 	webpChunks = []string{"VP8 ", "VP8L", "ALPH", "ANIM", "ANMF", "ICCP"}
 )
-
-// encodedMetadata matches the start of a PNG's text that hides metadata in hexadecimal digits, or in compressed XMP.
-var encodedMetadata = regexp.MustCompile(`^(Raw profile type |XML:com\.adobe\.xmp\x00(\x01|\x00[^\x00]))`)
 
 // copyPNG copies the chunks up to IEND. Each has a length, a type, its data and a checksum (PNG, section 5.3).
 func (c *cleaner) copyPNG(file []byte) error {
@@ -41,16 +37,11 @@ func (c *cleaner) copyPNG(file []byte) error {
 		case slices.Contains(pngChunks, kind):
 			c.keep(rest[:size])
 		case kind == "eXIf":
-			c.keep(pngChunk(kind, c.reduceExif(data)))
-		case encodedMetadata.Match(data):
-			c.foundLocation = true
-		default:
-			c.drop(data)
+			c.keep(pngChunk(kind, reduceExif(data)))
 		}
 
 		rest = rest[size:]
 		if kind == "IEND" {
-			c.drop(rest)
 			return nil
 		}
 	}
@@ -72,7 +63,6 @@ func (c *cleaner) copyWebP(file []byte) error {
 		return ErrDamaged
 	}
 	c.keep(file[:riffHeaderSize])
-	c.drop(file[end:])
 
 	for rest := file[riffHeaderSize:end]; len(rest) > 0; {
 		if len(rest) < headerSize {
@@ -93,9 +83,7 @@ func (c *cleaner) copyWebP(file []byte) error {
 			features[0] &^= announcesXMP
 			c.keep(webpChunk(kind, features))
 		case kind == "EXIF":
-			c.keep(webpChunk(kind, c.reduceExif(data)))
-		default:
-			c.drop(data)
+			c.keep(webpChunk(kind, reduceExif(data)))
 		}
 		rest = rest[min(size+size%2, int64(len(rest))):]
 	}

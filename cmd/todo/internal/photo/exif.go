@@ -8,30 +8,17 @@ import (
 // exifPrefix precedes Exif data in a JPEG, and sometimes in other formats.
 const exifPrefix = "Exif\x00\x00"
 
-// The tags of the first directory of Exif data (TIFF 6.0, section 2).
-const (
-	tagOrientation = 0x0112
-	tagXMP         = 0x02bc
-	tagIPTC        = 0x83bb
-	tagGPS         = 0x8825
-)
+// tagOrientation is a tag of the first directory of Exif data (TIFF 6.0, section 2).
+const tagOrientation = 0x0112
 
 // upright is the orientation of a picture that need not be turned.
 const upright = 1
 
-// exifTags is what a cleaner needs of Exif data.
-type exifTags struct {
-	orientation     uint16
-	mayHaveLocation bool
-}
-
-// readExif reads the first directory. Data that cannot be read may have a location.
-func readExif(tiff []byte) exifTags {
+// orientationOf returns the orientation in the first directory, or upright if it has none.
+func orientationOf(tiff []byte) uint16 {
 	const headerSize, countSize, entrySize = 8, 2, 12
-	tags := exifTags{orientation: upright}
-	unreadable := exifTags{orientation: upright, mayHaveLocation: true}
 	if len(tiff) < headerSize {
-		return unreadable
+		return upright
 	}
 	var order binary.ByteOrder = binary.BigEndian
 	if bytes.HasPrefix(tiff, []byte("II")) {
@@ -40,23 +27,16 @@ func readExif(tiff []byte) exifTags {
 
 	start := int64(order.Uint32(tiff[4:]))
 	if start+countSize > int64(len(tiff)) {
-		return unreadable
+		return upright
 	}
 	entries := tiff[start+countSize:]
-	for range order.Uint16(tiff[start:]) {
-		if len(entries) < entrySize {
-			tags.mayHaveLocation = true
-			break
-		}
-		switch order.Uint16(entries) {
-		case tagOrientation:
-			tags.orientation = order.Uint16(entries[8:])
-		case tagGPS, tagXMP, tagIPTC:
-			tags.mayHaveLocation = true
+	for range min(int(order.Uint16(tiff[start:])), len(entries)/entrySize) {
+		if order.Uint16(entries) == tagOrientation {
+			return order.Uint16(entries[8:])
 		}
 		entries = entries[entrySize:]
 	}
-	return tags
+	return upright
 }
 
 // exifWith returns Exif data whose only tag is an orientation.

@@ -23,6 +23,23 @@ const (
 // keptApplications has the first bytes of the application segments that describe pixels and colours.
 var keptApplications = map[byte]string{app0: "JFIF\x00", app2: "ICC_PROFILE\x00", app14: "Adobe"}
 
+// beforeVideo returns data up to the first box of an MP4 or QuickTime file, which has a length below 256 and the type ftyp.
+func beforeVideo(data []byte) []byte {
+	const lengthSize = 4
+	for from := lengthSize; from < len(data); {
+		offset := bytes.Index(data[from:], []byte("ftyp"))
+		if offset < 0 {
+			break
+		}
+		box := from + offset - lengthSize
+		if binary.BigEndian.Uint32(data[box:]) < 256 {
+			return data[:box]
+		}
+		from += offset + 1
+	}
+	return data
+}
+
 // copyJPEG copies the segments up to the end of the image. Phones append further pictures and videos, which are left out.
 func (c *cleaner) copyJPEG(file []byte) error {
 	const markerSize, headerSize = 2, 4
@@ -30,17 +47,16 @@ func (c *cleaner) copyJPEG(file []byte) error {
 	rest := file[markerSize:]
 
 	for len(rest) > 0 { // viewers also show a picture that is cut off in its pixels
-		if len(rest) < markerSize || rest[0] != markerPrefix {
+		if len(rest) < markerSize {
 			return ErrDamaged
 		}
 		marker := rest[1]
-		if marker == markerPrefix { // a fill byte
+		if rest[0] != markerPrefix || marker == markerPrefix || marker == 0 { // decoders skip fill bytes and stray bytes
 			rest = rest[1:]
 			continue
 		}
 		if marker == endOfImage {
 			c.keep(rest[:markerSize])
-			c.drop(rest[markerSize:])
 			return nil
 		}
 
@@ -52,6 +68,7 @@ func (c *cleaner) copyJPEG(file []byte) error {
 			return ErrDamaged
 		}
 		if marker == startOfScan {
+			rest = rest[:size+len(beforeVideo(rest[size:]))] // a video may follow the pixels without an end marker
 			size += scanSize(rest[size:])
 		}
 		c.copySegment(marker, rest[:size], rest[headerSize:size])
@@ -67,11 +84,9 @@ func (c *cleaner) copySegment(marker byte, segment, data []byte) {
 	case !isMetadata, isKept && bytes.HasPrefix(data, []byte(signature)):
 		c.keep(segment)
 	case marker == app1 && bytes.HasPrefix(data, []byte(exifPrefix)):
-		exif := append([]byte(exifPrefix), c.reduceExif(data)...)
+		exif := append([]byte(exifPrefix), reduceExif(data)...)
 		c.keep(binary.BigEndian.AppendUint16([]byte{markerPrefix, app1}, uint16(2+len(exif)))) // the length counts itself
 		c.keep(exif)
-	default:
-		c.drop(data)
 	}
 }
 

@@ -3,6 +3,7 @@ package photo
 
 import (
 	"bytes"
+	"encoding/hex"
 	"errors"
 	"regexp"
 )
@@ -13,12 +14,18 @@ var (
 	ErrDamaged = errors.New("the picture is damaged")
 )
 
-// otherFormats matches the first bytes of the other pictures and videos that may hold a location: HEIC, AVIF, MP4 and
-// QuickTime, JPEG XL and JPEG 2000, TIFF, and the raw files of cameras.
-var otherFormats = regexp.MustCompile(`(?s)^(\x00...(ftyp|JXL |jP  )|II[*+U]\x00|MM\x00[*+]|IIR[OS]|FUJIFILM)`)
+// otherFormats matches the first bytes of the other formats of cameras, in hexadecimal digits: HEIC, AVIF, MP4 and QuickTime,
+// JPEG XL and JPEG 2000, TIFF and raw files, Matroska, and AVI. The web app has the same pattern in picture_metadata.ts.
+var otherFormats = regexp.MustCompile(`^(` +
+	`00.{6}(66747970|6d6f6f76|6d646174|77696465|4a584c20|6a502020)|` + // the boxes ftyp, moov, mdat, wide, "JXL " and "jP  "
+	`4949(2a|2b|55)00|4d4d00(2a|2b)|494952(4f|53)|46554a4946494c4d|` + // II, MM and FUJIFILM
+	`1a45dfa3|52494646.{8}41564920)`)
 
-// WithoutLocation returns a JPEG, PNG or WebP that may hold a location without its metadata, except for orientation and
-// colours. It returns any other file as it is, with removed false. The error is set if that file may still hold a location.
+// signatureSize is the number of bytes that otherFormats needs.
+const signatureSize = 12
+
+// WithoutLocation returns a JPEG, PNG or WebP without its metadata, except for orientation and colours.
+// It returns any other file as it is, with removed false. The error is set if that file may still hold a location.
 func WithoutLocation(file []byte) (clean []byte, removed bool, err error) {
 	var c cleaner
 	switch {
@@ -28,36 +35,22 @@ func WithoutLocation(file []byte) (clean []byte, removed bool, err error) {
 		err = c.copyPNG(file)
 	case bytes.HasPrefix(file, []byte("RIFF")) && len(file) >= riffHeaderSize && string(file[8:12]) == "WEBP":
 		err = c.copyWebP(file)
-	case otherFormats.Match(file):
+	case otherFormats.MatchString(hex.EncodeToString(file[:min(len(file), signatureSize)])):
 		err = ErrFormat
 	}
 
-	if err != nil || !c.foundLocation {
+	if err != nil || c.out == nil {
 		return file, false, err
 	}
-	return c.out, true, nil
+	return c.out, !bytes.Equal(c.out, file), nil
 }
 
-// cleaner copies the parts of a picture that are needed to show it, and looks for a location in the rest.
-type cleaner struct {
-	out           []byte
-	foundLocation bool
-}
+// cleaner copies the parts of a picture that are needed to show it.
+type cleaner struct{ out []byte }
 
 func (c *cleaner) keep(part []byte) { c.out = append(c.out, part...) }
 
-// signsOfLocation matches what may name a place: properties of XMP, IPTC data, Exif data in a further picture, and the
-// location of an attached video.
-var signsOfLocation = regexp.MustCompile(`(?i:latitude|gpscoordinates|location|:city)|8BIM\x04\x04|Exif\x00\x00|ftyp`)
-
-// drop leaves out a part that is no Exif data.
-func (c *cleaner) drop(part []byte) {
-	c.foundLocation = c.foundLocation || signsOfLocation.Match(part)
-}
-
 // reduceExif returns Exif data that has only the orientation of the original.
-func (c *cleaner) reduceExif(original []byte) []byte {
-	tags := readExif(bytes.TrimPrefix(original, []byte(exifPrefix)))
-	c.foundLocation = c.foundLocation || tags.mayHaveLocation
-	return exifWith(tags.orientation)
+func reduceExif(original []byte) []byte {
+	return exifWith(orientationOf(bytes.TrimPrefix(original, []byte(exifPrefix))))
 }

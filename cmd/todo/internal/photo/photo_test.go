@@ -9,10 +9,12 @@ import (
 	"os"
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 )
 
-// Pillow has written the pictures in testdata. All have orientation 6. Those named gps have the place in Exif and in XMP.
+// Pillow has written gps.jpg, gps.png, gps.webp and no_gps.jpg in testdata. All have orientation 6, and the first three have the
+// place in Exif and in XMP. The other JPEGs are edits of those. The remaining files have only their format's first bytes and the place.
 const place = "Secretville"
 
 // turnedRight is the entry of Exif data for orientation 6: the tag, the type SHORT, one value, and the value.
@@ -62,6 +64,38 @@ func TestPictureKeepsItsPixelsAndOrientation(t *testing.T) {
 	}
 }
 
+// The name of a file in testdata says what must happen to it. TestNoPlaceIsSentUnasked gives the same files to the web app.
+func TestEveryFileIsCleanedOrRefused(t *testing.T) {
+	files, err := os.ReadDir("testdata")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, file := range files {
+		name := file.Name()
+		original := read(t, name)
+		sent, _, err := WithoutLocation(original)
+		switch {
+		case strings.HasPrefix(name, "ask"):
+			if err == nil {
+				t.Errorf("%s passes, want an error", name)
+			}
+		case strings.HasPrefix(name, "plain"):
+			if err != nil || !bytes.Equal(sent, original) {
+				t.Errorf("%s gave %q, %v, want the same bytes", name, sent, err)
+			}
+		case err != nil || bytes.Contains(sent, []byte(place)):
+			t.Errorf("%s gave %q, %v, want no place", name, sent, err)
+		}
+	}
+}
+
+func TestStrayBytesCostNoPixels(t *testing.T) {
+	clean, _, err := WithoutLocation(read(t, "gps_stray_bytes.jpg"))
+	if err != nil || !reflect.DeepEqual(pixels(t, clean), pixels(t, read(t, "gps.jpg"))) {
+		t.Errorf("got %v or other pixels, want those of the picture without stray bytes", err)
+	}
+}
+
 func TestLocationOutsideExifIsRemoved(t *testing.T) {
 	jpeg := read(t, "no_gps.jpg")
 	png, _, _ := WithoutLocation(read(t, "gps.png"))
@@ -94,11 +128,10 @@ func TestOtherFilesStayAsTheyAre(t *testing.T) {
 		file []byte
 		err  error
 	}{
-		"a photo without a place": {read(t, "no_gps.jpg"), nil},
-		"a text":                  {[]byte("the location is " + place), nil},
-		"a HEIC":                  {[]byte("\x00\x00\x00\x18ftypheic"), ErrFormat},
-		"a TIFF":                  {[]byte("II*\x00\x08\x00\x00\x00"), ErrFormat},
-		"half a PNG":              {read(t, "gps.png")[:100], ErrDamaged},
+		"a text":     {[]byte("the location is " + place), nil},
+		"a HEIC":     {[]byte("\x00\x00\x00\x18ftypheic"), ErrFormat},
+		"a TIFF":     {[]byte("II*\x00\x08\x00\x00\x00"), ErrFormat},
+		"half a PNG": {read(t, "gps.png")[:100], ErrDamaged},
 	} {
 		if got, removed, err := WithoutLocation(c.file); err != c.err || removed || !bytes.Equal(got, c.file) {
 			t.Errorf("%s gave removed=%v, %v, want the same bytes and %v", name, removed, err, c.err)

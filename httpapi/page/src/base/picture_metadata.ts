@@ -20,6 +20,19 @@ export async function isPNGOrWebP(file: Blob): Promise<boolean> {
   return isPNG(head) || isWebP(head);
 }
 
+/**
+ * otherFormats matches the first bytes of the other formats of cameras, in hexadecimal digits: HEIC, AVIF, MP4 and QuickTime,
+ * JPEG XL and JPEG 2000, TIFF and raw files, Matroska, and AVI. The package photo of todo has the same pattern.
+ */
+const otherFormats =
+  /^(00.{6}(66747970|6d6f6f76|6d646174|77696465|4a584c20|6a502020)|4949(2a|2b|55)00|4d4d00(2a|2b)|494952(4f|53)|46554a4946494c4d|1a45dfa3|52494646.{8}41564920)/;
+
+/** isOtherRecording reports whether a file is a photo or video in a format whose metadata the page cannot remove. */
+export async function isOtherRecording(file: Blob): Promise<boolean> {
+  const head = new Uint8Array(await file.slice(0, 12).arrayBuffer());
+  return otherFormats.test([...head].map((byte) => byte.toString(16).padStart(2, "0")).join(""));
+}
+
 /** isTurned reports whether Exif data says to turn or mirror the picture: tag 274 in its first directory (TIFF 6.0). */
 function isTurned(exif: Bytes): boolean {
   const tiff = viewOf(exif.subarray(text(exif, 0, 4) === "Exif" ? 6 : 0));
