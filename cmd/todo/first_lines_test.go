@@ -1,6 +1,7 @@
 package main
 
 import (
+	"net/http"
 	"slices"
 	"strings"
 	"testing"
@@ -95,6 +96,19 @@ func TestRemovingDoneToDosSparesOpenWork(t *testing.T) {
 		}
 		h.script("rm trip --filter Receipt")
 	}
+}
+
+// The subtask arrives after todo has looked for the last time, just before the node gets the delete.
+func TestRemovingDoneToDosSparesALateSubtask(t *testing.T) {
+	h := newHousehold(t, "add trip Tickets --done")
+	late := h.through(func(w http.ResponseWriter, r *http.Request, node http.Handler) {
+		if r.Method == http.MethodDelete || r.URL.Path == "/v1/batch" {
+			h.try("add trip Receipt --parent 1")
+		}
+		node.ServeHTTP(w, r)
+	})
+	late.want("rm trip done", []string{"y"}, 4, "nothing was changed")
+	h.wantTodos("trip: Receipt", "trip: Tickets done")
 }
 
 func TestPostponeCountsFromTheDueDate(t *testing.T) {
