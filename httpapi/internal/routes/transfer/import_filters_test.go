@@ -51,3 +51,15 @@ func TestZIPOfOneListHasItsTitleColourAndSort(t *testing.T) {
 	home.Do("POST", "/v1/lists/existing/import", archive).Want(http.StatusOK, "")
 	home.Do("GET", "/v1/lists/existing", "").Omits(colour)
 }
+
+func TestETagOfTheZIPChangesWithTheSavedFilters(t *testing.T) {
+	w := apitest.NewWorld(t)
+	w.Add("home", "Milk", "")
+	const zipOfAll = "/v1/export?format=zip"
+	for _, filters := range []string{`[{"name":"Calls","filter":"#call"}]`, `[{"name":"Calls","filter":"#phone"}]`, `[]`} {
+		cached := "If-None-Match: " + w.Do("GET", zipOfAll, "").Header.Get("ETag")
+		w.Do("GET", zipOfAll, "", cached).Want(http.StatusNotModified, "")
+		w.Do("PATCH", "/v1/preferences", `{"filters":`+filters+`}`).Want(http.StatusOK, "")
+		w.Do("GET", zipOfAll, "", cached).Want(http.StatusOK, "")
+	}
+}
