@@ -90,8 +90,8 @@ func TestUnchangedFileChangesNothingAfterAnExportForTodoist(t *testing.T) {
 
 // Only JSON and ZIP can tell another cluster what the last file said.
 func TestChangedFileAppliesAtOnceAfterAnExport(t *testing.T) {
-	const want = "Paint the fence 2431-02-01 (blue) / Taxes 2431-04-01"
-	changed := strings.Replace(chores, "white", "blue", 1)
+	const want = "x Paint the fence 2431-02-01 (green) / Taxes 2431-04-01" // the notes were edited on both sides
+	changed := strings.Replace(chores, "white,no", "blue,yes", 1)
 	for _, format := range formatsWithIDs() {
 		t.Run(format, func(t *testing.T) {
 			worlds := []*apitest.World{workedOn(t)}
