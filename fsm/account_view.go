@@ -59,9 +59,7 @@ func (v *View) IsAdmin() bool {
 }
 
 // NeedsSeen reports whether it is time to send Seen for the view's session or token.
-func (v *View) NeedsSeen() bool {
-	return v.viewer.cred.Idle != 0 && v.now-v.viewer.cred.Used >= seenEvery
-}
+func (v *View) NeedsSeen() bool { return v.viewer.cred.needsSeen(v.meta, v.now) }
 
 // May returns the right of the view's principal to a list.
 func (v *View) May(list string) todo.Right {

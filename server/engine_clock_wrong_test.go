@@ -12,6 +12,7 @@ import (
 	"todod/fsm"
 	"todod/fsm/machine"
 	"todod/fsm/todo"
+	"todod/server/attempts"
 	"todod/server/events"
 )
 
@@ -292,9 +293,9 @@ func TestMachinesReturnInAnyOrderWithWrongClocks(t *testing.T) {
 	}
 }
 
-// If all clocks are ahead but disagree, writes get the time of the earliest clock. Old trash is purged only once a
-// majority agrees on the time.
-func TestTimeFollowsTheEarliestClockAndPurgesOnlyWhenConfirmed(t *testing.T) {
+// If all clocks are ahead but disagree, writes get the time of the earliest clock. The trash stays even once a majority
+// agrees on that time.
+func TestTimeFollowsTheEarliestClockAndPurgesNothing(t *testing.T) {
 	withHome(t, 3, func(*Config) {}, func(h *home) {
 		// The two clocks disagree, so the one to-do in the trash stays.
 		h.cutPower()
@@ -316,8 +317,35 @@ func TestTimeFollowsTheEarliestClockAndPurgesOnlyWhenConfirmed(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer v.Close()
-		if got := len(first(v.Trash("bob", 0, 10))); got != 0 {
-			t.Error("the trash is kept although two voters agree that 40 days have passed")
+		if got := len(first(v.Trash("bob", 0, 10))); got != 1 {
+			t.Error("the trash is purged although the cluster has run for only seconds")
+		}
+	})
+}
+
+// All three clocks are a year ahead. Ann signs in, and mistypes her password. Then the clocks are corrected.
+func TestClocksThatAgreeOnAWrongDateCostNothing(t *testing.T) {
+	withHome(t, 3, func(*Config) {}, func(h *home) {
+		ids := h.running()
+		h.cutPower()
+		for _, id := range ids {
+			h.boot(id, 365*24*time.Hour)
+		}
+		time.Sleep(5 * time.Second)
+		var ann fsm.Person
+		h.wantNoError(h.any().group().replica.Read(func(v *fsm.View) { ann, _ = v.PersonNamed("ann") }))
+		h.change(fsm.SignIn{Credential: fsm.Credential{Hash: fsm.HashSecret("laptop"), Person: ann.ID}})
+		attempt := attempts.Attempt{Name: "ann", Network: "192.0.2.1"}
+		_, err := h.any().CountSignIn(h.t.Context(), attempt)
+		h.wantNoError(err)
+
+		for _, id := range ids {
+			h.skew[id].Store(0)
+		}
+		time.Sleep(5 * time.Second)
+		h.wantTrash(1) // with the session that was idle for a year
+		if pause, err := h.any().CountSignIn(h.t.Context(), attempt); pause != 0 || err != nil {
+			t.Errorf("a sign-in after the correction must wait %s, %v, want no pause", pause, err)
 		}
 	})
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"slices"
+	"time"
 
 	"todod/server/attempts"
 	"todod/server/raft/consensus"
@@ -61,7 +62,7 @@ func (g *group) answerAsLeader(l *consensus.Leadership, kind uint8, body []byte)
 	case kind == calls.Registry:
 		return Registry{Leader: g.node.id, Processes: l.Processes()}, nil
 	case kind == calls.SignIn && json.Unmarshal(body, &signIn) == nil:
-		return g.signIns.Load().Count(g.node.cfg.Now(), signIn), nil
+		return g.signIns.Load().Count(time.Now(), signIn), nil // monotonic, so that a corrected clock locks nobody out
 	}
 	return nil, calls.ErrMalformed
 }

@@ -11,7 +11,7 @@ type ClusterClock struct {
 	Time    time.Time `json:"time"`            // what writes and reminders go by
 	Clocks  time.Time `json:"clocks,omitzero"` // the time on which a majority of the voters agree; zero if there is none
 	AheadMS int64     `json:"ahead_ms"`        // how far Time is ahead of Clocks; 0 unless that is more than five minutes
-	HeldMS  int64     `json:"held_ms"`         // the total of the jumps that do not count for deletion by age yet
+	HeldMS  int64     `json:"held_ms"`         // the total of the jumps that end no idle session yet
 }
 
 // Clock returns the time of the cluster. Only admins may read it.

@@ -37,8 +37,8 @@ func (l *Leadership) timestamp() (int64, error) {
 
 // timeChange returns why the time of the cluster must be set before a log entry with this stamp, or 0. The reason is
 // that a majority's clocks undo an earlier jump, or that the time jumps forward, with or without a second voter's
-// confirmation. An unconfirmed jump is held: it does not count for deletion by age, so that one wrong clock cannot
-// empty the trash.
+// confirmation. An unconfirmed jump is held: it does not count for deletion by age, so that one wrong clock signs
+// nobody out.
 func (g *Group) timeChange(clock *clockState, stamp int64) fsm.TimeReason {
 	logged := g.replica.Time()
 	switch {
