@@ -109,3 +109,24 @@ func TestValuesExpire(t *testing.T) {
 		})
 	}
 }
+
+// The node restarts often, each time with a clock that is four minutes later. Such steps count as running time.
+func TestLongLifetimeEndsDespiteRestarts(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSim(t)
+		s.startCluster(1)
+		s.mustWrite("n1", putCommand("app", "k", 64*time.Minute).Ops[0])
+		for range 19 {
+			s.crash("n1")
+			s.skew["n1"].Add(int64(4 * time.Minute))
+			s.mustStart("n1", nil)
+			s.resolve("leader")
+			s.mustWrite("n1", putCommand("other", "k", 0).Ops[0]) // brings the time into the log
+		}
+
+		time.Sleep(time.Minute)
+		if list, _ := s.listAtLeader("app"); list.Entries != 0 {
+			t.Error("a key of 64 minutes is still there after 77")
+		}
+	})
+}

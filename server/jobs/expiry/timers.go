@@ -1,7 +1,7 @@
 // Package expiry times the lifetimes of values for a leader, and makes the commands that end them.
 //
 // A timer starts when the leader first sees a rev of a value, and reads only the monotonic clock. So a value never ends
-// early, and a new leader gives each value its whole TTL again.
+// early. A new leader starts a short TTL again, and deducts from a long one the time that the cluster has run.
 package expiry
 
 import (
@@ -17,6 +17,13 @@ import (
 
 // Retry is the time after which a value is due again if its command had no effect, as with full disks.
 const Retry = time.Second
+
+const (
+	// maxShortTTL is the longest TTL that depends on no clock, as that of a lock must not. A longer one could outlast every leader.
+	maxShortTTL = time.Hour
+	// renewalGrace is the time that a new leader leaves for the renewal of a value whose long TTL is over.
+	renewalGrace = 30 * time.Second
+)
 
 // Changes and lists are read in pages of these sizes. A decoded change is many times larger than its row.
 const (
@@ -115,7 +122,7 @@ func (ts *Timers) readAllLists(v *fsm.View) {
 }
 
 func (ts *Timers) readList(v *fsm.View, list *todo.List) {
-	v.Expiring(list.Name, func(e *todo.Entry) { ts.start(list, e) })
+	v.Expiring(list.Name, func(e *todo.Entry) { ts.start(v, list, e) })
 }
 
 // readEntry starts, keeps or stops the timer of an entry, as its present state requires.
@@ -123,15 +130,14 @@ func (ts *Timers) readEntry(v *fsm.View, listName string, key entryKey) {
 	list, _ := v.List(listName)
 	e, exists := v.Entry(listName, key.id)
 	if exists && list.Num == key.listNum && e.More.Get().TTL != 0 {
-		ts.start(&list, &e)
+		ts.start(v, &list, &e)
 	} else {
 		ts.stop(key)
 	}
 }
 
-// start gives an entry its whole TTL from now, unless a timer already runs for this revision of the entry. So each
-// write renews the lifetime.
-func (ts *Timers) start(list *todo.List, e *todo.Entry) {
+// start starts the timer of an entry, unless one already runs for this revision of the entry. So each write renews the lifetime.
+func (ts *Timers) start(v *fsm.View, list *todo.List, e *todo.Entry) {
 	key := entryKey{list.Num, e.ID}
 	t := ts.byEntry[key]
 	if t == nil {
@@ -143,8 +149,17 @@ func (ts *Timers) start(list *todo.List, e *todo.Entry) {
 	t.listName = unique.Make(list.Name) // the list may have been renamed; its timers share one copy of the name
 	if t.rev != e.Rev {
 		t.rev = e.Rev
-		ts.endAfter(t, time.Duration(e.More.TTL)*time.Second)
+		ts.endAfter(t, lifetimeLeft(v, e))
 	}
+}
+
+// lifetimeLeft returns the time that a leader gives a revision of a value which it sees for the first time.
+func lifetimeLeft(v *fsm.View, e *todo.Entry) time.Duration {
+	ttl := time.Duration(e.More.TTL) * time.Second
+	if ttl <= maxShortTTL {
+		return ttl
+	}
+	return max(ttl-v.LifetimeUsed(e), renewalGrace)
 }
 
 func (ts *Timers) endAfter(t *timer, d time.Duration) {

@@ -15,7 +15,7 @@ func TestRenewalsShareOneTimer(t *testing.T) {
 		list := todo.List{Name: "app", Num: 1}
 		for rev := uint64(1); rev <= 100; rev++ {
 			time.Sleep(time.Second)
-			ts.start(&list, &todo.Entry{ID: 1, Rev: rev, More: &todo.More{TTL: 30}})
+			ts.start(nil, &list, &todo.Entry{ID: 1, Rev: rev, More: &todo.More{TTL: 30}})
 		}
 
 		if len(ts.queue) != 1 || ts.UntilNext() != 30*time.Second {

@@ -54,7 +54,7 @@ var Routes = []web.Route{
 			"A text that describes such a value never replaces stored bytes. The key's own description leaves them alone, " +
 			"and another one is refused with the reason only_a_description.\n\n" +
 			"With ttl, the key is deleted permanently once that time has passed without a change. It never ends early. " +
-			"It can end late, because each new leader starts the whole lifetime again. " +
+			"It can end late, because only running time counts, and each new leader starts a lifetime of up to an hour again. " +
 			"Such a put always gives a new ETag, and a put without ttl makes the key permanent. " +
 			"A key that names a to-do refuses ttl with the reason not_a_value.\n\n" +
 			"If-Match and If-None-Match work as in putKey. A Content-Range of a part is refused.",
