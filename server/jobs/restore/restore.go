@@ -112,8 +112,8 @@ func (s *Staging) CheckVersion(ctx context.Context, about *fsm.BackupInfo) error
 }
 
 // Restore stages a received backup on a majority and asks the leader to propose it. It retries only if nothing was proposed. It
-// returns the new state of the cluster.
-func (s *Staging) Restore(ctx context.Context, info *fsm.BackupInfo, principal string) (epoch, rev uint64, err error) {
+// returns the new state of the cluster. It calls staged just before it asks the leader, so that few writes can come in between.
+func (s *Staging) Restore(ctx context.Context, info *fsm.BackupInfo, principal string, staged func()) (epoch, rev uint64, err error) {
 	request := restoreRequest{fsm.RestoreBackup{Hash: info.Hash, Size: info.Size}, principal}
 	for retries := 0; ; retries++ {
 		var res restoredAt
@@ -122,6 +122,7 @@ func (s *Staging) Restore(ctx context.Context, info *fsm.BackupInfo, principal s
 			err = s.stageEverywhere(ctx, request.RestoreBackup, leader)
 		}
 		if err == nil {
+			staged()
 			s.cfg.Step("staged")
 			res, err = s.requestRestore(ctx, request, leader)
 		}
