@@ -1,12 +1,14 @@
 package consensus
 
 import (
+	"context"
 	"sync"
 	"time"
 
 	"github.com/hashicorp/raft"
 
 	"todod/server/internal/tick"
+	"todod/server/raft/peer/calls"
 )
 
 // commitCatchUp tells a follower's Raft of a commit index that a read has learnt from the leader.
@@ -82,4 +84,37 @@ func (g *Group) advanceCommit(at commitPoint) {
 		Term:         at.term,
 		PrevLogEntry: at.index, PrevLogTerm: at.indexTerm, LeaderCommitIndex: at.index,
 	})
+}
+
+// announceTimeout is how long a leader that stops waits for its followers to apply what is committed.
+const announceTimeout = 250 * time.Millisecond
+
+// announceCommit tells the followers that are up this leader's commit index, and waits briefly until they have applied it.
+// If no majority remains to elect a leader, they could not learn it later, and their stale reads would lack the last writes.
+func (g *Group) announceCommit(ctx context.Context, l *Leadership) {
+	commit, err := g.localCommit(l)
+	if err != nil {
+		return
+	}
+	body := g.readIndexReply(commit, false)
+	ctx, cancel := context.WithTimeout(ctx, announceTimeout)
+	defer cancel()
+
+	var followers sync.WaitGroup
+	for _, id := range g.MemberIDs() {
+		if _, alive := g.peers.state(id); alive { // never true for this node
+			followers.Go(func() { _, _ = g.port.Client(id).Call(ctx, calls.Commit, body) }) // the node stops in any case
+		}
+	}
+	followers.Wait()
+}
+
+// handleCommit takes the commit index of a leader that stops, and returns its empty reply once that entry is applied.
+func (g *Group) handleCommit(leader string, body []byte) []byte {
+	if commit, err := g.readIndex.acceptReply(route{id: leader}, body); err == nil {
+		ctx, cancel := context.WithTimeout(g.ctx, announceTimeout)
+		defer cancel()
+		_ = g.replica.WaitIndex(ctx, commit.index) // the leader waits no longer
+	}
+	return nil
 }

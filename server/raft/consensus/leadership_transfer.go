@@ -181,9 +181,15 @@ func (l *Leadership) awaitCaughtUp(ctx context.Context, voter raft.Server) error
 	}
 }
 
-// HandOver transfers leadership if this node leads and another one can. Otherwise it does nothing.
+// HandOver prepares a leader to stop. It tells the followers its commit index, and transfers leadership if another node can
+// lead. At any other node it does nothing.
 func (g *Group) HandOver(ctx context.Context) {
-	if g.leadership.Load() == nil || g.isSoleVoter() {
+	l := g.leadership.Load()
+	if l == nil {
+		return
+	}
+	g.announceCommit(ctx, l)
+	if g.isSoleVoter() {
 		return
 	}
 	if err := g.transferLeadership(ctx, ""); err != nil {

@@ -81,6 +81,8 @@ func (g *Group) HandleCall(from string, kind uint8, body []byte, reply func([]by
 		} else {
 			g.handleReadIndex(from, reply)
 		}
+	case calls.Commit:
+		g.ReplyLater(reply, func() []byte { return g.handleCommit(from, body) })
 	case calls.Ping:
 		reply(calls.JSON(g.pong(body)))
 	case calls.Exited:

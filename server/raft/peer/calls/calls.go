@@ -36,6 +36,7 @@ const (
 	Repair      = 19 // returns the progress of a peer that downloads a replica, as text
 	EntryHash   = 20 // returns the hash of an entry of the peer's log
 	OldCopy     = 21 // tells the peer that this node stops as an old copy
+	Commit      = 22 // tells a follower the commit index of a leader that stops
 )
 
 // Timeout bounds a call that should be answered at once.
