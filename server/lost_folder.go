@@ -2,7 +2,6 @@ package server
 
 import (
 	"fmt"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -14,7 +13,7 @@ import (
 
 // A member that has lost its data folder creates an empty cluster at its old address. Its cluster keeps calling it there
 // by its ID, and it then yields until it joins. It has no secret with which to check that caller. So only a node with
-// little to lose believes it, and nothing is stored: a restart ends a mistake.
+// little to lose believes it, and nothing is stored: a restart ends a mistake. Any other node works on, and reports the calls.
 
 const (
 	// newClusterAge is how long a new cluster yields although it has data. A client may have been faster than the first call.
@@ -27,7 +26,7 @@ const (
 type lostFolder struct {
 	createdAt atomic.Pointer[time.Time]   // when this process created its cluster; nil if it has not, or after a restore
 	calls     atomic.Pointer[memberCalls] // nil before the first call, and after a join
-	warnOnce  sync.Once
+	ignored   atomic.Pointer[memberCalls] // the calls to which this node has too much data to yield; likewise
 }
 
 // isNewCluster reports whether this process has created its cluster within newClusterAge.
@@ -43,24 +42,29 @@ type memberCalls struct {
 	hasData     bool // this node had data at the last call, so it cannot join without a reset
 }
 
-// demandYielding reports whether the calls are recent, or have lasted. c may be nil.
-func (c *memberCalls) demandYielding() bool {
+// areCurrent reports whether the calls are recent, or have lasted. c may be nil.
+func (c *memberCalls) areCurrent() bool {
 	if c == nil {
 		return false
 	}
 	return time.Since(c.last) < lastingCalls || c.last.Sub(c.first) >= lastingCalls
 }
 
-// explain returns why the node id yields, and how it returns to its cluster.
+// explain returns what has happened to the node id, how it stays on its own, and how it returns to its cluster.
 func (c *memberCalls) explain(id string) string {
 	reason := fmt.Sprintf("node %s is a member of the cluster of %s, but has lost its data folder", id, c.caller)
+	if c.hasData {
+		reason += ", and has since taken writes that this cluster lacks"
+	}
+	reason += fmt.Sprintf(". If it was emptied on purpose, run 'todod remove %s' on %s, and then restart %[1]s. Otherwise: ", id, c.caller)
+
 	getToken := fmt.Sprintf("Run 'todod token --replace %s' on %s. "+
 		"If that cluster cannot elect a leader, see 'todod recover --help' instead", id, c.caller)
 	if !c.hasData {
-		return reason + ": " + advice.Steps{getToken, "Run 'todod join TOKEN' on " + id}.String()
+		return reason + advice.Steps{getToken, "Run 'todod join TOKEN' on " + id}.String()
 	}
-	return reason + ", and has since taken writes that this cluster lacks: " + advice.Steps{
-		"Save them with 'todod backup FILE' on " + id,
+	return reason + advice.Steps{
+		"Save the writes with 'todod backup FILE' on " + id,
 		getToken,
 		"Stop " + id + ", and run 'todod reset --join TOKEN' on its machine",
 		"Start " + id,
@@ -87,13 +91,16 @@ func (n *Node) onCallForMember(caller string) {
 	now := time.Now()
 	calls := &memberCalls{caller: caller, first: now, last: now, hasData: g.checkEmpty() != nil}
 	switch {
-	case earlier.demandYielding():
+	case earlier.areCurrent():
 		calls.first = earlier.first
 		lost.calls.CompareAndSwap(earlier, calls) // fails if another call or a join came between
 	case calls.hasData && !lost.isNewCluster():
-		lost.warnOnce.Do(func() {
+		if ignored := lost.ignored.Load(); ignored.areCurrent() {
+			calls.first = ignored.first
+		} else {
 			n.log.Warn("another cluster takes this node for its member, but this node has data of its own", "peer", caller)
-		})
+		}
+		lost.ignored.Store(calls)
 	case lost.calls.CompareAndSwap(earlier, calls):
 		n.log.Error("this node refuses writes and default reads", "peer", caller, "err", calls.explain(n.id))
 	}
@@ -102,7 +109,7 @@ func (n *Node) onCallForMember(caller string) {
 // checkLostFolder returns an error while this node yields to the cluster that it seems to have belonged to. It does not block.
 func (g *group) checkLostFolder() error {
 	calls := g.node.lostFolder.calls.Load()
-	if !calls.demandYielding() {
+	if !calls.areCurrent() {
 		return nil
 	}
 	return nodeerr.Refuse(nodeerr.Joining, "%s", calls.explain(g.node.id))
@@ -118,4 +125,14 @@ func lostFolderProblem(id string, refusal error) Problem {
 		Unfit:       true,
 		StopsWrites: true,
 	}
+}
+
+// secondClusterProblems returns the problem of a node that works on its own while another cluster takes it for its member, if
+// this is such a node. Clients of that cluster may get other data here. It has no alert, because that cluster counts it as down.
+func (n *Node) secondClusterProblems() []Problem {
+	calls := n.lostFolder.ignored.Load()
+	if !calls.areCurrent() {
+		return nil
+	}
+	return []Problem{{Kind: "second_cluster", Node: n.id, Text: n.id + " has become a second cluster", Detail: calls.explain(n.id)}}
 }

@@ -154,9 +154,30 @@ func TestNodeWithOwnDataIgnoresCallsForItsID(t *testing.T) {
 				age(s)
 				s.startOthersOfWiped()
 				s.wantWorksAlone("n3")
+				s.wantDiagnosis("n3", "n3 has become a second cluster")
 			})
 		})
 	}
+}
+
+func TestNodeThatWasEmptiedOnPurposeNamesItsWayOut(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSim(t)
+		s.startCluster(3)
+		s.wipe("n3")
+		s.startAlone("n3")
+		awaitCall()
+		s.wantYieldsForLostFolder("n3", "'todod remove n3'", "restart n3")
+
+		s.retryAtLeader("remove n3", func(n *Node) error { return n.RemoveMember(t.Context(), "n3") })
+		time.Sleep(lastingCalls)
+		s.crash("n3")
+		s.startAlone("n3")
+		s.wantWorksAlone("n3")
+		if problems := s.node("n3").Diagnose().Problems; len(problems) > 0 {
+			t.Errorf("n3 reports %+v, want nothing", problems)
+		}
+	})
 }
 
 // The last calls for a removed member may still reach the new node.

@@ -27,7 +27,8 @@ folder to ID+before-reset-1 and deletes nothing. To let the node join its cluste
 The node keeps its ID, its addresses and its role. It answers 503 until it has joined, so clients use the other nodes.
 If the cluster refuses the token, repeat the steps with a new one. reset ignores TODOD_JOIN.
 
-With --empty, the node starts as a new, empty cluster, which accepts writes. An only node, and one that has left its cluster,
+With --empty, the node starts as a new, empty cluster. Run 'todod remove ID' on a member of its old cluster before you start it.
+Otherwise it refuses writes until you have done that, and have restarted it. An only node, and one that has left its cluster,
 need neither flag. The only node of a cluster keeps its lists with 'todod recover' instead.
 To undo a reset, stop the node and put the old folder in the place of the new one.`
 
