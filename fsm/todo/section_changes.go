@@ -8,7 +8,8 @@ import (
 	"todod/fsm/internal/rule"
 )
 
-// A change that waited on a device names sections as they were called then. The list remembers its last renames for such changes.
+// A change that waited on a device names sections as they were called then. So does a to-do in the trash. The list remembers
+// its last renames for both.
 
 // maxFormerSections limits the renames and deletions of sections that a list remembers.
 const maxFormerSections = 20
@@ -117,6 +118,11 @@ func (m ListMore) sectionMeant(op *Op, name string) string {
 	if op.Made == 0 {
 		return name
 	}
+	return m.presentSection(name)
+}
+
+// presentSection returns the name that a section has now, or "" if it was deleted.
+func (m ListMore) presentSection(name string) string {
 	for pair := range strings.Lines(m.Former) {
 		if from, to := cutFormer(pair); from == name {
 			if names := m.SectionNames(); !slices.Contains(names, name) && (to == "" || slices.Contains(names, to)) {
@@ -125,6 +131,18 @@ func (m ListMore) sectionMeant(op *Op, name string) string {
 		}
 	}
 	return name
+}
+
+// forgetRenameOf forgets that a section was renamed or deleted, because a to-do that is being deleted has its name again.
+// That to-do must return to the section that it leaves.
+func (l *List) forgetRenameOf(section string) {
+	m := l.More.Get()
+	if section == "" || m.presentSection(section) == section {
+		return
+	}
+	isOfSection := func(pair string) bool { return strings.HasPrefix(pair, section+"\t") }
+	m.Former = strings.Join(slices.DeleteFunc(slices.Collect(strings.Lines(m.Former)), isOfSection), "")
+	l.More = m.orNil()
 }
 
 // followSection returns the fields of a to-do with the list's present name of the section that an operation gave it.

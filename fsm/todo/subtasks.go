@@ -191,7 +191,12 @@ func (tx *Txn) checkResolvedParent(list *List, e, old *Entry, parentUID string) 
 // CalDAV clients may send a subtask before its parent. An entry that would break a rule or a limit keeps waiting.
 func (tx *Txn) adoptWaiting(list *List, parent *Entry, now int64, rev uint64) {
 	uid := list.UID(parent)
-	for _, id := range tx.view.Waiting(list.Num, uid) {
+	tx.adopt(list, uid, tx.view.Waiting(list.Num, uid), now, rev)
+}
+
+// adopt attaches those of the entries with the given IDs that still wait for the parent with a UID.
+func (tx *Txn) adopt(list *List, uid string, ids []uint64, now int64, rev uint64) {
+	for _, id := range ids {
 		if tx.readTooMuch() {
 			return // the batch will be refused anyway
 		}

@@ -1,6 +1,7 @@
 package todo
 
 import (
+	"cmp"
 	"slices"
 
 	"todod/fsm/internal/rule"
@@ -73,6 +74,9 @@ func (tx *Txn) exceedsBatch(others int) bool {
 }
 
 func (tx *Txn) toTrash(list *List, t Trashed) {
+	if tx.follows(rule.RestoredFindsSection) {
+		list.forgetRenameOf(t.Entry.More.Get().Section)
+	}
 	tx.remove(list, t.Entry)
 	tx.setTrash(list.Num, t.Entry.ID, t)
 }
@@ -122,6 +126,7 @@ func (tx *Txn) untrash(op *Op, now int64, rev uint64) (Item, Code) {
 		tx.fromTrash(&list, t, item.Entry)
 		tx.sideEffects = append(tx.sideEffects, item)
 		tx.adoptWaiting(&list, &item.Entry, now, rev) // entries that named its UID as their parent become subtasks
+		tx.adoptRestored(&list, &item.Entry, now, rev)
 	}
 
 	tx.setList(list)
@@ -172,13 +177,18 @@ func (tx *Txn) fromTrash(list *List, t Trashed, e Entry) {
 	tx.staged(list.Num, e.ID).Back = t.Rev
 }
 
-// checkRestored checks a restored entry against its list. If its parent is no longer valid, it goes to the top level. If its
-// UID is taken, it returns the entry that has the UID.
+// checkRestored checks a restored entry against its list, and gives its section the present name. If its parent is no longer valid,
+// it goes to the top level. If its UID is taken, it returns the entry that has the UID.
 func (tx *Txn) checkRestored(list *List, item Item) (Item, Code) {
 	e := &item.Entry
+	if section := e.More.Get().Section; section != "" && tx.follows(rule.RestoredFindsSection) {
+		e.More = e.More.inSection(list.More.Get().presentSection(section))
+	}
+
 	code := tx.checkEntry(list, e, nil)
 	if code == NoParent || code == Cycle || code == TooDeep || code == TooManyDescendants {
 		m := *e.More
+		m.Above = cmp.Or(tx.uidOfDeletedParent(list, m.Parent), m.Above)
 		m.Parent = 0
 		e.More = m.Normalized()
 		code = tx.checkEntry(list, e, nil)

@@ -47,6 +47,7 @@ func (tx *Txn) undo(op *Op, now int64, rev uint64) (Item, Code) {
 		if code := tx.returnThreads(changes, op.Rev); code != OK { // comments follow entries that move back
 			return Item{}, code
 		}
+		tx.adoptAfterUndo(changes, now, rev)
 		return tx.undoOutcome(changes, skippedLists)
 	}
 	return Item{}, UndoConflict

@@ -42,3 +42,46 @@ func (tx *Txn) adoptAfterCycle(list *List, old, e *Entry, now int64, rev uint64)
 		}
 	}
 }
+
+// A subtask that returns from the trash before its parent waits for it in the same way.
+
+// uidOfDeletedParent returns the UID for which a restored subtask waits, or "" if its parent is not in the trash.
+func (tx *Txn) uidOfDeletedParent(list *List, parentID uint64) string {
+	if !tx.follows(rule.RestoredFindsParent) {
+		return ""
+	}
+	parent, inTrash := tx.trashed(list.Num, parentID)
+	if !inTrash || parent.Kind != Deleted {
+		return ""
+	}
+	return list.UID(&parent.Entry)
+}
+
+// adoptRestored attaches the subtasks that this command has restored before their parent. The stored index lacks them.
+func (tx *Txn) adoptRestored(list *List, parent *Entry, now int64, rev uint64) {
+	if !tx.follows(rule.RestoredFindsParent) {
+		return
+	}
+	var waiting []uint64
+	uid := list.UID(parent)
+	for i := range tx.Entries {
+		if staged := &tx.Entries[i]; staged.Num == list.Num && staged.Entry.More.Get().Above == uid {
+			waiting = append(waiting, staged.Entry.ID)
+		}
+	}
+	tx.adopt(list, uid, waiting, now, rev)
+}
+
+// adoptAfterUndo attaches the entries that wait for one whose deletion an undo has reversed.
+func (tx *Txn) adoptAfterUndo(changes []netChange, now int64, rev uint64) {
+	if !tx.follows(rule.RestoredFindsParent) {
+		return
+	}
+	for i := range changes {
+		if change := &changes[i]; change.removed() && !change.skipped() && change.trashed.Kind == Deleted {
+			list := tx.list(change.list)
+			parent, _ := tx.entry(list.Num, change.id)
+			tx.adoptWaiting(&list, &parent, now, rev)
+		}
+	}
+}
