@@ -66,8 +66,7 @@ func (l *Leader) sendDueSummaries(ctx context.Context, now time.Time) (next int6
 		}
 		next = min(next, due.Instant(today.AddDate(0, 0, 1).Add(timeOfDay), zone).UnixMilli())
 		sentToday := today.Format(time.DateOnly) <= plan.Last
-		dueBeforePlanned := dueAt.UnixMilli() <= plan.Since // Since is when the time was chosen, or a backup restored
-		if sentToday || dueBeforePlanned {
+		if sentToday || dueBeforePlanned(plan, today.Add(timeOfDay), zone) {
 			continue
 		}
 
@@ -80,6 +79,17 @@ func (l *Leader) sendDueSummaries(ctx context.Context, now time.Time) (next int6
 		}
 	}
 	return next, nil
+}
+
+// dueBeforePlanned reports whether a summary's date and time of day had passed when the person chose that time, or when a backup
+// was restored. After a move, they must have passed in both zones.
+func dueBeforePlanned(plan *fsm.SummaryPlan, wallTime time.Time, zone *time.Location) bool {
+	hadPassedIn := func(zone *time.Location) bool { return due.Instant(wallTime, zone).UnixMilli() <= plan.Since }
+	former, err := due.Zone(cmp.Or(plan.FormerTZ, plan.TZ))
+	if err != nil {
+		former = zone
+	}
+	return hadPassedIn(zone) && hadPassedIn(former)
 }
 
 // dueEntry is an open entry with the date and time at which it is due for a person.

@@ -73,3 +73,26 @@ func TestReminderKnowsTheZonesOfListAndReader(t *testing.T) {
 		expect(t, "for Bob", got, "shared America/New_York Europe/Berlin; private Asia/Tokyo Asia/Tokyo; ")
 	})
 }
+
+// The test begins at 19:00 in New York, which is 20:00 in Halifax. Bob chooses a time for his summary, and then moves.
+func TestSummaryAfterAMove(t *testing.T) {
+	const newYork, halifax = "America/New_York", "America/Halifax"
+	for _, move := range []struct{ name, from, at, to, want string }{
+		{"the move skips the time", newYork, "19:45", halifax, "01T00:19:00 t due l:call"},
+		{"the time had passed in both zones", newYork, "18:30", halifax, ""},
+		{"the move brings the time back", halifax, "19:45", newYork, "01T00:45:00 t due l:call"},
+	} {
+		inCluster(t, func(c *cluster) {
+			c.apply(fsm.NewCommand(fsm.TypeVersion, fsm.Version{ClusterVersion: fsm.MaxVersion}.Encode()))
+			c.addPeople("ann", "bob")
+			c.asPerson("bob", fsm.Target{ID: "t", Kind: "ntfy", Notices: true},
+				fsm.Preference{Name: fsm.TimeZone, Value: move.from}, fsm.Preference{Name: fsm.SummaryAt, Value: move.at})
+			c.doAs("bob", dueOn("l", "call", "1999-12-31", todo.More{}))
+			c.startLeader()
+			time.Sleep(19 * time.Minute)
+			c.asPerson("bob", fsm.Preference{Name: fsm.TimeZone, Value: move.to})
+			time.Sleep(time.Hour)
+			expect(t, move.name, c.delivered(), move.want)
+		})
+	}
+}
