@@ -15,7 +15,8 @@ func (r *Replica) applyAccounts(kind machine.Type, in *reader, sender *actor) (R
 	switch kind {
 	case TypePerson:
 		p := in.person(in.string())
-		apply = func() Result { return r.applyPerson(&p, sender) }
+		keep := r.keptGrants(in)
+		apply = func() Result { return r.applyPerson(&p, keep, sender) }
 	case TypeSignIn:
 		p := SignIn{Credential: in.credential(in.string()), Link: in.string(), Password: in.string(), Name: in.string()}
 		p.Purpose = in.purpose()
@@ -41,8 +42,8 @@ func (r *Replica) applyAccounts(kind machine.Type, in *reader, sender *actor) (R
 
 // applyPerson creates a person, or applies the non-empty fields of update. Admins may do that, and a person's own session
 // may change their name and password. A new one-time link revokes all other access of the person. Result.Value then has the
-// number of their unconfirmed targets.
-func (r *Replica) applyPerson(update *Person, sender *actor) Result {
+// number of their unconfirmed targets. keep is SetPassword.Keep.
+func (r *Replica) applyPerson(update *Person, keep []string, sender *actor) Result {
 	person, known := r.rows().person(update.ID)
 	isSelf := known && sender.id == person.ID
 	setsRole := update.Role != 0
@@ -74,10 +75,8 @@ func (r *Replica) applyPerson(update *Person, sender *actor) Result {
 	}
 
 	if update.Password != "" {
+		r.endOldAccess(&person, keep, sender)
 		person.Password = update.Password
-		// A new password ends the person's other sessions.
-		r.endCredentials(person.ID, func(c *Credential) bool { return !c.Token && c.Hash != sender.cred.Hash })
-		r.askToReviewTargets(sender)
 		r.audit(sender.id, AuditPassword, person.ID, "")
 	}
 

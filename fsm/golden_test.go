@@ -230,6 +230,7 @@ var goldenSteps = []func(n *node){
 	goldenSkippedRevs, goldenBriefRecords, goldenPurgingDelete,
 	goldenValueLists, goldenVersion10,
 	goldenListKinds,
+	goldenPasswords, goldenReturns,
 }
 
 // goldenHistory applies a command of every type and version that this release proposes.

@@ -61,7 +61,7 @@ const calendarData = `<prop xmlns="DAV:"><calendar-data xmlns="urn:ietf:params:x
 var otherReads = strings.Fields(`
 	listLists getList listShares listLinks listFeeds getNotify getReminders getPreferences importProgress
 	outlook entryOccurrences ruleOccurrences
-	getSession listTokens listProgramTokens listPeople audit getProvider getSignInWays finishProviderSignIn
+	getSession listTokens listGrants listProgramTokens listPeople audit getProvider getSignInWays finishProviderSignIn
 	backup getCluster getClock getSettings getRegistry whereIs getHash getRaftLog clusterEvents live ready metrics getAuthority
 	davOptions davFind rootOptions rootFind findGet findOptions findFind findReport
 	getDescription getDocs getServiceWorker getShell getPhoneCode

@@ -125,7 +125,7 @@ func (h *household) script(lines ...string) (output string) {
 }
 
 // prompt matches the end of a question.
-var prompt = regexp.MustCompile(`[?.] \[[^\]]+\] $`)
+var prompt = regexp.MustCompile(`([?.] \[[^\]]+\]|(until now|New password|Once more):) $`)
 
 // endOfInput is the answer Ctrl-D.
 const endOfInput = "\x04"

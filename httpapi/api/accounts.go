@@ -62,12 +62,6 @@ type SignIn struct {
 	Device   string `json:"device,omitempty"` // session label; defaults to the browser's name
 }
 
-// NewPassword is the body of PUT /v1/session/password.
-type NewPassword struct {
-	Old string `json:"old"`
-	New string `json:"new"`
-}
-
 // Welcome is the body of POST /v1/welcome. Without a password, the response only identifies the owner of the link.
 type Welcome struct {
 	Code     string `json:"code"`
@@ -223,12 +217,6 @@ func sessionCookie(cookies []*http.Cookie) string {
 		}
 	}
 	return ""
-}
-
-// SetPassword changes the password of the person who is signed in. Their other sessions end.
-func (c *Client) SetPassword(ctx context.Context, p NewPassword) error {
-	_, err := c.do(ctx, call{method: http.MethodPut, path: "/v1/session/password", jsonBody: p}, nil)
-	return err
 }
 
 // SignOut ends the session or token that the client uses.

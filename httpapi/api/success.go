@@ -51,6 +51,10 @@ func decode(resp *http.Response, body []byte, out any) error {
 			return errNoIndex
 		}
 		*out = body
+	case *Grants:
+		if resp.StatusCode != http.StatusNoContent { // with which a node that is not upgraded yet answers a new password
+			return decodeJSON(resp, body, out)
+		}
 	default:
 		return decodeJSON(resp, body, out)
 	}

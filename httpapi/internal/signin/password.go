@@ -75,6 +75,9 @@ func (p *Passwords) Check(ctx context.Context, hash, password string, begin func
 	return known && subtle.ConstantTimeCompare(sum, want) == 1, err
 }
 
+// SamePassword reports whether two texts count as one password.
+func SamePassword(a, b string) bool { return norm.NFC.String(a) == norm.NFC.String(b) }
+
 // sum waits for a slot and hashes the password. It normalises to NFC, because keyboards encode accents in two ways.
 func (p *Passwords) sum(ctx context.Context, password string, salt []byte, begin func() error) ([]byte, error) {
 	select {

@@ -118,6 +118,7 @@ func TestAccountScreen(t *testing.T) {
 	nodes := start(t, 1)
 	b := withAccounts(t, nodes)["eve"]
 	call(t, nodes[0], "POST", "/v1/session", map[string]string{"name": "eve", "password": password, "device": "Old laptop"})
+	b.send("POST", "/v1/feeds", `{"name":"Stolen"}`)
 	b.openSetting("/account")
 	b.waitText(".account .sessions", "this browser")
 	b.waitText(".account .sessions", "Old laptop")
@@ -131,12 +132,24 @@ func TestAccountScreen(t *testing.T) {
 	b.saveInAllLooks("password")
 	b.click(`input[autocomplete="new-password"]`)
 	b.keys(kb.Enter)
+
+	// The token comes first, and is kept. Its tick outlasts the refusal.
+	b.waitText("dialog.grants", "nightly backups")
+	b.waitText("dialog.grants", "no use recorded")
+	b.click("dialog.grants .check input")
+	b.saveInAllLooks("password-grants")
+	b.press("Change the password")
 	b.waitText(".account form:has([type=password]) .late", "The old password is wrong.")
 	b.click(`input[autocomplete="current-password"]`)
 	b.eval(`document.activeElement.select()`)
 	b.write(password)
 	b.keys(kb.Enter)
+	b.wait(`document.querySelectorAll("dialog.grants :checked").length === 1`)
+	b.press("Change the password")
 	b.waitText(".toast.on", "Your password was changed.")
+	b.waitText(".account .ended", "These have ended: Stolen (calendar feed).")
+	b.saveInAllLooks("password-ended")
+	call(t, nodes[0], "GET", "/v1/lists", nil) // with the token
 	b.wait(`document.querySelectorAll(".account .sessions li").length === 1`)
 	b.press("Sign out (eve)")
 	b.wait(`location.pathname === "/signin" && document.querySelector("#name")`)
