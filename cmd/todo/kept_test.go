@@ -138,8 +138,12 @@ func TestLineIsKeptWithoutAMajority_Slow(t *testing.T) {
 	c := h.node.Client()
 	defer c.Close()
 	await := func(holds func(api.Cluster) bool) {
-		for cluster, _ := c.Cluster(t.Context()); !holds(cluster); cluster, _ = c.Cluster(t.Context()) {
-			time.Sleep(20 * time.Millisecond)
+		for range time.Tick(20 * time.Millisecond) {
+			cluster, err := c.Cluster(t.Context())
+			must(t, err)
+			if holds(cluster) {
+				return
+			}
 		}
 	}
 	await(func(cluster api.Cluster) bool { return len(cluster.Members) == 2 && !cluster.Members[1].NonVoter })
