@@ -97,12 +97,13 @@ func until(ts *testscript.TestScript, neg bool, args []string) {
 	}
 	want, err := regexp.Compile("(?m)" + args[0])
 	ts.Check(err)
-	for end := time.Now().Add(waitTimeout); ; {
+	for patience := localnode.NewPatience(waitTimeout); ; {
 		err := ts.Exec(args[1], args[2:]...)
-		if want.MatchString(ts.ReadFile("stdout")) {
+		printed := ts.ReadFile("stdout")
+		if want.MatchString(printed) {
 			return
 		}
-		if time.Now().After(end) {
+		if patience.HasRunOut(printed) {
 			ts.Fatalf("%q did not come in time (%v)", args[0], err)
 		}
 	}

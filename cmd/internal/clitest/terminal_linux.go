@@ -2,8 +2,7 @@ package clitest
 
 import (
 	"bytes"
-	"context"
-	"errors"
+	"fmt"
 	"os"
 	"os/exec"
 	"regexp"
@@ -130,11 +129,9 @@ func (term *Terminal) Press(keys string) {
 // Await waits until the condition holds. what completes "waited in vain for".
 func (term *Terminal) Await(what string, condition func() bool) {
 	term.t.Helper()
-	ctx, cancel := context.WithTimeout(term.t.Context(), waitTimeout)
-	defer cancel()
-	term.must(localnode.Until(ctx, func() error {
+	term.must(localnode.UntilStalled(waitTimeout, func() error {
 		if !condition() {
-			return errors.New("waited in vain for " + what)
+			return fmt.Errorf("waited in vain for %s, with %d bytes on the screen", what, len(term.Screen()))
 		}
 		return nil
 	}))

@@ -59,10 +59,10 @@ func freeAddr(t *testing.T) string {
 	return addr
 }
 
-// waitFor polls until cond returns nil. On timeout it fails with the last error.
+// waitFor polls until cond returns nil. If its error stays the same for waitTimeout, it fails with that error.
 func waitFor(t *testing.T, what string, cond func() error) {
 	t.Helper()
-	if err := poll(waitTimeout, cond); err != nil {
+	if err := localnode.UntilStalled(waitTimeout, cond); err != nil {
 		t.Fatalf("timed out waiting for %s: %v", what, err)
 	}
 }

@@ -27,6 +27,7 @@ const firefoxPreferences = `user_pref("marionette.port", 0);
 user_pref("network.dns.disabled", true);
 user_pref("network.proxy.type", 0);
 user_pref("intl.accept_languages", "en-US");
+user_pref("general.smoothScroll", false);
 user_pref("fission.autostart", false);
 user_pref("dom.ipc.processPrelaunch.enabled", false);
 `

@@ -98,6 +98,7 @@ func startBrowser(program, dir string, more ...chromedp.ExecAllocatorOption) (br
 	options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(program), chromedp.NoSandbox, chromedp.UserDataDir(dir),
 		chromedp.Flag("disable-dev-shm-usage", true), chromedp.Flag("accept-lang", "en-GB"), chromedp.WSURLReadTimeout(time.Minute),
 		chromedp.Flag("disable-gpu", true), chromedp.Flag("disable-software-rasterizer", true), // an emulated GPU only costs CPU
+		chromedp.Flag("disable-smooth-scrolling", true), // the browser drops keys while it animates a scroll
 		chromedp.Flag("disable-features", unusedFeatures), chromedp.Env("TZ="+zone.String(), "LANGUAGE=en_GB"))
 	options = append(options, cpuSavingFlags()...)
 	allocator, cancel := chromedp.NewExecAllocator(context.Background(), append(options, more...)...)

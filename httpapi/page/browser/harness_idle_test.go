@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/chromedp/cdproto/page"
+
+	"todod/cmd/localnode"
 )
 
 //go:embed testdata/harness.js
@@ -66,15 +68,21 @@ func (b *tab) settleBeforeLeaving() {
 	b.waitIdle(lateLimit == 0 && !b.shared.repliesAreHeld)
 }
 
+// progress returns a text that changes while the page gets its work done.
+func (b *tab) progress() string {
+	text, _ := b.tryWithin(3*time.Second, `window.harness?.progress()`) // fails while the page loads
+	return text
+}
+
 func (b *tab) waitIdle(withRequests bool) {
 	b.t.Helper()
-	for end := time.Now().Add(waitTimeout); ; time.Sleep(5 * time.Millisecond) {
+	for patience := localnode.NewPatience(waitTimeout); ; time.Sleep(5 * time.Millisecond) {
 		// The question fails while the page loads, and may get no answer if the document leaves meanwhile.
 		work, err := b.tryWithin(3*time.Second, fmt.Sprintf(`window.harness?.idle(%t) ?? ""`, withRequests))
 		if err == nil && work == "" {
 			return
 		}
-		if time.Now().After(end) {
+		if patience.HasRunOut(b.progress()) {
 			b.t.Fatalf("the page stays busy with %q (last error: %v); if the test holds a reply, call expectHeldReplies", work, err)
 		}
 	}

@@ -161,19 +161,14 @@ func stored(t testing.TB, node *localnode.Node, list, field string) string {
 // waitFor waits until get returns want.
 func waitFor(t testing.TB, want string, get func() string) {
 	t.Helper()
-	end, last := time.Now().Add(waitTimeout), ""
-	for {
+	for patience := localnode.NewPatience(waitTimeout); ; time.Sleep(20 * time.Millisecond) {
 		got := get()
 		if got == want {
 			return
 		}
-		if got != last {
-			end, last = time.Now().Add(waitTimeout), got
-		}
-		if time.Now().After(end) {
+		if patience.HasRunOut(got) {
 			t.Fatalf("got  %s\nwant %s", got, want)
 		}
-		time.Sleep(20 * time.Millisecond)
 	}
 }
 
@@ -333,12 +328,14 @@ func (b *tab) wait(js string) {
 // poll waits until an expression is neither false nor empty, and returns it as text.
 func (b *tab) poll(js string) string {
 	b.t.Helper()
-	for end := time.Now().Add(waitTimeout); ; time.Sleep(20 * time.Millisecond) {
-		got, err := b.try("(await (" + js + `)) || ""`) // fails while the page loads
-		if got != "" {
+	const notYet = "not yet: " // the page's progress follows it, which saves a second question
+	question := fmt.Sprintf("(await (%s)) || %q + window.harness?.progress()", js, notYet)
+	for patience := localnode.NewPatience(waitTimeout); ; time.Sleep(20 * time.Millisecond) {
+		got, err := b.try(question) // fails while the page loads
+		if got != "" && !strings.HasPrefix(got, notYet) {
 			return got
 		}
-		if time.Now().After(end) {
+		if patience.HasRunOut(got) {
 			b.saveScreenshot("failed")
 			b.t.Fatalf("timed out waiting for %s (last error: %v); page text:\n%s", js, err, b.evalNow(`document.body.innerText`))
 		}

@@ -138,10 +138,12 @@ func (s *story) setClock() {
 // waitFor waits until problem returns "".
 func (s *story) waitFor(problem func() string) {
 	s.t.Helper()
-	for end := time.Now().Add(patience); ; time.Sleep(10 * time.Millisecond) {
-		if text := problem(); text == "" {
+	for limit := localnode.NewPatience(patience); ; time.Sleep(10 * time.Millisecond) {
+		text := problem()
+		if text == "" {
 			return
-		} else if time.Now().After(end) {
+		}
+		if limit.HasRunOut(text) {
 			s.fail("%s", text)
 		}
 	}

@@ -11,6 +11,7 @@
   // Unfinished work
 
   const unfinished = new Set();
+  let finishedCount = 0;
   let onFinish = () => {};
 
   /** begin counts a piece of work until the function that it returns is called. */
@@ -19,6 +20,7 @@
     unfinished.add(work);
     return () => {
       unfinished.delete(work);
+      if (kind === "request" || kind === "storage") finishedCount++;
       onFinish();
     };
   }
@@ -128,6 +130,9 @@
     if (names.length === 0 && endAnimations()) names.push("animation");
     return [...new Set(names)].join(", ");
   }
+
+  /** progress changes whenever a document has loaded, or a request or a transaction has ended. */
+  const progress = () => `${performance.timeOrigin} ${finishedCount}`;
 
   /** idle returns "" once the page is idle. After a second it returns what the page is busy with. */
   async function idle(withRequests) {
@@ -251,5 +256,5 @@
     document.adoptedStyleSheets = [style];
   }
 
-  window.harness = { idle, endAnimations, advance, stop, resume, browserTimeOf, shiftDate };
+  window.harness = { idle, progress, endAnimations, advance, stop, resume, browserTimeOf, shiftDate };
 })();
