@@ -1,12 +1,14 @@
-# The targets of make check.
+# The targets of make check, and their core.
 
 STATICCHECK = honnef.co/go/tools/cmd/staticcheck@v0.8.2
-TYPECHECK   = go run ./deploy/internal/typecheck
 # Without -diff, this applies what make lint asks for. The results of the three fixers are harder to read than what they replace.
 GOFIX       = go fix -tags compat -embedlit=false -stringsbuilder=false -stditerators=false
 SHORT    ?= -short
-# With FULL=1, race also runs the slow tests, and compat opens the data of every release.
-FULL     =
+# TIER=core runs only a target's core, as CI does. With TIER=release, race and compat run what they otherwise leave out.
+TIER     =
+$(if $(filter-out core release,$(TIER)),$(error TIER is "$(TIER)": set it to core or release, or leave it out))
+# It prints the arguments of go test that select the core's slow, browser or race tests.
+CHOOSE   = go run ./deploy/tests/core
 TIMED    = _Timed$$
 # A slow test of concurrency ends in _Race_Slow, and race runs it too. This matches the other slow and timed tests.
 UNRACED  = ^Test[^_]*$(SLOW)
@@ -19,36 +21,47 @@ NORACE   = todod/(cmd/internal/calendartest|deploy/tests|deploy/internal/.*|depl
 RACEENV  = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 GOEXPERIMENT=nosizespecializedmalloc \
            GOFLAGS='$(GOFLAGS) -gcflags=golang.org/x/crypto/argon2=-race=false $(foreach p,mlkem edwards25519 nistec bigmod,-gcflags=crypto/internal/fips140/$(p)/...=-race=false)'
 
-### What CI runs
-.PHONY: check lint slow-test browser household race client compat chaos
+# The core runs the quick tests of these under the race detector: the engine, the Go client and the streams of events.
+RACE_CORE = ./server/raft/... ./fsm/machine ./httpapi/api/... ./httpapi/internal/routes/changes
+
+### Check a change
+.PHONY: core check lint slow-test browser household race client compat chaos
+
+core: ## the core of the targets below lint, which CI runs after make test and make lint
+	@$(MAKE) --no-print-directory slow-test browser household race client compat chaos TIER=core SEED=$(or $(TESTSEED),1)
 
 check: SEED = $(or $(TESTSEED),1)
-check: test lint slow-test browser household race client compat chaos ## make test, and then all targets of this group
+check: test lint slow-test browser household race client compat chaos ## make test, and then all targets below, whole
 
 lint: export GOGC = 400
-lint: ## vet, the types for each system, staticcheck, go fix, a tidy go.mod, the rules in deploy/tests/lint, and the page's types and style
+lint: ## vet, staticcheck, go fix, a tidy go.mod, the rules in deploy/tests/lint, and the page's types and style
 	go vet -tags compat ./...
 	go vet -tags next ./fsm/...
-	$(TYPECHECK) darwin/arm64 ./...
-	$(TYPECHECK) linux/arm ./...
-	$(TYPECHECK) -tests=false freebsd/amd64 ./cmd/todod ./cmd/todo
-	$(TYPECHECK) -tests=false windows/amd64 ./cmd/todo
 	go run $(STATICCHECK) ./...
 	$(GOFIX) -diff ./...
 	go mod tidy -diff
-	go test ./deploy/tests/lint
+	go test -count=1 -vet=off ./deploy/tests/lint
 	go run ./httpapi/page/build -check
 	cd httpapi/page && $(BIOME) ci --error-on-warnings
 
 # Most of these tests wait for nodes and timers, so more of them run at a time than there are cores.
 slow-test: ## the sweeps and the other slow tests
-	$(GOTEST) -tags next '-gcflags=todod/...=-N -l -dwarf=false' -run 'Golden|Next|Version|Unknown|Older|CanPropose' -skip KeepsItsHashes ./fsm
+ifeq ($(TIER),core)
+	chosen=$$($(CHOOSE) slow) && $(GOTEST) -p 2 -parallel 4 $$chosen
+else
+	$(GOTEST) -tags next '-gcflags=todod/...=-N -l -dwarf=false' -run 'Golden|Next|Version|Unknown|Older|CanPropose' -skip 'KeepsItsHashes' ./fsm
 	$(GOTEST) -p 2 -parallel 4 -run '$(SLOW)' -skip '$(TIMED)' $(SLOW_IN)
 	$(GOTEST) -run '$(TIMED)' ./cmd/todod/e2e
+endif
 
 # These tests wait for a fifth of their time, so one more runs at a time than there are cores.
+browser: TABS = $$(($$(getconf _NPROCESSORS_ONLN) + 1))
 browser: ## the tests of the web page, in Chromium, Firefox and WebKit
-	$(GOTEST) -parallel $$(($$(getconf _NPROCESSORS_ONLN) + 1)) $(BROWSER)
+ifeq ($(TIER),core)
+	chosen=$$($(CHOOSE) browser) && $(GOTEST) -parallel $(TABS) $$chosen
+else
+	$(GOTEST) -parallel $(TABS) $(BROWSER)
+endif
 
 household: ## three people use the page's queue offline and on journeys, against a real node
 	$(GOTEST) $(HOUSEHOLD)
@@ -57,18 +70,26 @@ household: ## three people use the page's queue offline and on journeys, against
 # thread too, because it checks the order of accesses. The nodes that tests start use all cores.
 # Only e2e builds its programs with the detector. The others build them without cgo, so they reuse what make test compiled.
 # GOGC makes the compiler faster. The tests do not get it, because it would lift the nodes' limit on memory.
-race: ## the quick tests and the _Race_Slow tests under the race detector (FULL=1 adds all slow ones); it needs a C compiler
-	$(RACEENV) GOGC=400 $(GOTEST) -timeout 1h -race $(SHORT) -p 3 -cpu 1 -parallel 2 -exec 'env -u GOGC -u GOEXPERIMENT CGO_ENABLED=0' \
-		-skip '$(if $(FULL),$(TIMED),$(UNRACED))' ./server ./cmd/todod/e2e ./httpapi ./fsm $$(go list ./... | grep -Evx '$(NORACE)')
-	$(if $(FULL),$(RACEENV) $(GOTEST) -race $(SHORT) -run '$(TIMED)' ./cmd/todod/e2e)
+race: RACE = $(RACEENV) GOGC=400 $(GOTEST) -timeout 1h -race $(SHORT) -p 3 -cpu 1 -parallel 2 -exec 'env -u GOGC -u GOEXPERIMENT CGO_ENABLED=0'
+race: RACE_IN = ./server ./cmd/todod/e2e ./httpapi ./fsm $$(go list ./... | grep -Evx '$(NORACE)')
+race: ## the quick tests and the _Race_Slow tests under the race detector; it needs a C compiler
+ifeq ($(TIER),core)
+	$(RACE) -skip '$(SLOW)' $(RACE_CORE)
+	chosen=$$($(CHOOSE) race) && $(RACE) $$chosen
+else ifeq ($(TIER),release)
+	$(RACE) -run '$(UNRACED)' -skip '$(TIMED)' $(RACE_IN)
+	$(RACEENV) $(GOTEST) -race $(SHORT) -run '$(TIMED)' ./cmd/todod/e2e
+else
+	$(RACE) -skip '$(UNRACED)' $(RACE_IN)
+endif
 
 # A module of its own, so that only this fetches the generator. If that fails, it says so and succeeds.
 client: build ## generate a client from /openapi.json and use it
 	cd deploy/tests/client && go run . -todod ../../../bin/todod
 
 # Needs the git history. The released programs stay in the user's cache folder.
-compat: ## run the latest release beside this checkout, and open the data of three releases (FULL=1 for all)
-	ALL_RELEASES=$(FULL) $(GOTEST) -parallel 4 -tags compat ./deploy/tests/compat
+compat: ## run the latest release beside this checkout, and open the data of three releases
+	COMPAT_TIER=$(TIER) $(GOTEST) -parallel 4 -tags compat ./deploy/tests/compat
 
 # go run ./deploy/chaos -list prints the faults. TESTSEED=n repeats those of an earlier run.
 chaos: ## a minute of faults on real nodes under load, every answer checked

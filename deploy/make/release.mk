@@ -13,7 +13,7 @@ LOGS     ?= 200
 .PHONY: container-test home-test plug-test install-test vuln pictures golden
 
 release-check: ## before a release: all that make check leaves out, for hours; TARGETS="fuzz cross" runs a part
-	@TODOD_TEST_STRICT=1 MAKE='$(MAKE)' deploy/tests/run-targets $(foreach target,$(TARGETS),'$(target) FULL=1 FUZZTIME=5s')
+	@TODOD_TEST_STRICT=1 MAKE='$(MAKE)' deploy/tests/run-targets $(foreach target,$(TARGETS),'$(target) TIER=release FUZZTIME=5s')
 
 # Needs the git history.
 same-results: ## apply random logs with 0.14.0 and this checkout, and compare all results and hashes; LOGS=200 is their number
@@ -45,7 +45,7 @@ browser-late: ## the tests of the web page with late replies, and without waitin
 fuzz: ## each fuzz target for FUZZTIME (1s)
 	@deploy/tests/fuzz $(FUZZTIME)
 
-cross: ## compile and vet for the other systems, whose types make lint checks
+cross: ## compile and vet for the other systems
 	GOOS=darwin GOARCH=arm64 go vet ./...
 	GOOS=linux GOARCH=arm GOARM=6 go vet ./...
 	GOOS=freebsd GOARCH=amd64 go build ./cmd/todod ./cmd/todo
@@ -71,7 +71,7 @@ home-test: ## get a certificate without an open port, renew it after a machine d
 # Each test needs a namespace of its own, and so a process.
 PLUG_TESTS ?= TestPullThePlug|TestHouseLosesPower
 plug-test: build ## cut the power of each of three machines, then of all, which return with wrong clocks
-	for name in $(subst |, ,$(PLUG_TESTS)); do PLUG=1 $(GOTEST) -v -exec 'unshare --net' -run "^$$name$$" ./cmd/todod/e2e || exit; done
+	$(foreach name,$(subst |, ,$(PLUG_TESTS)),PLUG=1 $(GOTEST) -v -exec 'unshare --net' -run '^$(name)$$' ./cmd/todod/e2e &&) true
 
 install-test: ## as root: install, upgrade and remove the package in Debian 13 and 12 under qemu
 	deploy/tests/vm/run

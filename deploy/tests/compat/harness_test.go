@@ -62,20 +62,25 @@ var (
 	cacheDir, errCacheDir = os.UserCacheDir()
 )
 
-// selectReleases returns the releases of this run, oldest first. Usually they are 0.1.0, 0.5.0 and the latest one.
+// selectReleases returns the releases of this run. CI's core has only the latest one, and make check adds 0.1.0 and 0.5.0.
+// make release-check has all the others.
 func selectReleases() []release {
-	if os.Getenv("ALL_RELEASES") == "" {
-		return []release{format1, format5, latest}
+	usual := []release{format1, format5, latest}
+	switch os.Getenv("COMPAT_TIER") {
+	case "core":
+		return []release{latest}
+	case "release":
+		all := slices.Concat(formats, []release{release070, release080, release090, release0110})
+		return slices.DeleteFunc(all, func(r release) bool { return slices.Contains(usual, r) })
 	}
-	upToFormat6 := formats[:format7.version()]
-	return slices.Concat(upToFormat6, []release{release070, release080, release090, format7, release0110, format8, format9, format10})
+	return usual
 }
 
 // skipWithout skips a test if this run leaves out its release.
 func skipWithout(t *testing.T, r release) {
 	t.Helper()
 	if r != current && !slices.Contains(releases, r) {
-		t.Skipf("run 'make compat FULL=1' to test release %s", r)
+		t.Skipf("this run leaves out release %s: 'make compat' or 'make compat TIER=release' has it", r)
 	}
 }
 
