@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"todod/deploy/need"
 	"todod/fsm"
 	"todod/fsm/todo"
 	"todod/server/datadir/diskmeter"
@@ -72,7 +73,8 @@ func TestFillingDisksRefuseInSteps(t *testing.T) {
 
 // The free space stays the same, since the replica keeps its pages. The purged values are fewer than the queue of
 // released bytes would keep for a day.
-func TestPurgeMakesRoomOnFullDisks(t *testing.T) {
+func TestPurgeMakesRoomOnFullDisks_Race_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	withDisks(t, 3, func(d *diskSim) {
 		for i := range 40 {
 			d.wantTaken("a put on empty disks", d.putBytes("n2", fmt.Sprint(i), largestValue(byte(i))), true)
@@ -117,7 +119,8 @@ func TestNoWritePassesAfterAStartOnAFullDisk(t *testing.T) {
 }
 
 // No time passes between these puts, so no disk is measured. Half of the 48 spare MiB may hold 16 of them three times.
-func TestFastWriterWaitsForTheNextMeasurement(t *testing.T) {
+func TestFastWriterWaitsForTheNextMeasurement_Race_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	withDisks(t, 1, func(d *diskSim) {
 		d.crash("n1")
 		d.disks["n1"].free.Store(50 << 20)

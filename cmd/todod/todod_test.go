@@ -10,7 +10,10 @@ import (
 	"todod/httpapi/api"
 )
 
-func TestSessions(t *testing.T) { clitest.Run(t, "testdata") }
+func TestShortSessions_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
+	clitest.Run(t, "testdata")
+}
 
 // These sessions start several nodes, or write as fast as they can.
 func TestLongerSessions_Slow(t *testing.T) {

@@ -2,7 +2,7 @@
 
 STATICCHECK = honnef.co/go/tools/cmd/staticcheck@v0.8.2
 # Without -diff, this applies what make lint asks for. The results of the three fixers are harder to read than what they replace.
-GOFIX       = go fix -tags compat -embedlit=false -stringsbuilder=false -stditerators=false
+GOFIX       = go fix -tags compat,house -embedlit=false -stringsbuilder=false -stditerators=false
 SHORT    ?= -short
 # TIER=core runs only a target's core, as CI does. With TIER=release, race and compat run what they otherwise leave out.
 TIER     =
@@ -35,12 +35,12 @@ check: test lint slow-test browser household race client compat chaos ## make te
 
 lint: export GOGC = 400
 lint: ## vet, staticcheck, go fix, a tidy go.mod, the rules in deploy/tests/lint, and the page's types and style
-	go vet -tags compat ./...
+	go vet -tags compat,house ./...
 	go vet -tags next ./fsm/...
-	go run $(STATICCHECK) ./...
+	go run $(STATICCHECK) -tags house ./...
 	$(GOFIX) -diff ./...
 	go mod tidy -diff
-	go test -count=1 -vet=off ./deploy/tests/lint
+	$(GOTEST) -skip '$(SLOW)' $(LINTS)
 	go run ./httpapi/page/build -check
 	cd httpapi/page && $(BIOME) ci --error-on-warnings
 
@@ -57,6 +57,7 @@ endif
 # These tests wait for a fifth of their time, so one more runs at a time than there are cores.
 browser: TABS = $$(($$(getconf _NPROCESSORS_ONLN) + 1))
 browser: ## the tests of the web page, in Chromium, Firefox and WebKit
+	$(GOTEST) $(PAGE_UNIT)
 ifeq ($(TIER),core)
 	chosen=$$($(CHOOSE) browser) && $(GOTEST) -parallel $(TABS) $$chosen
 else

@@ -4,12 +4,12 @@ GOVULNCHECK = golang.org/x/vuln/cmd/govulncheck@v1.11.0
 FUZZTIME ?= 1s
 # The parts of release-check. Those of the second line need root or programs that CI does not install.
 TARGETS  = race compat same-results future-test simulate planted browser-late fuzz cross \
-           arm-test apps-test container-test home-test plug-test install-test
+           arm-test wine-test apps-test container-test home-test plug-test install-test
 DURATION ?= 2h
 LOGS     ?= 200
 
 ### Before a release
-.PHONY: release-check same-results future-test simulate planted browser-late fuzz cross arm-test apps-test
+.PHONY: release-check same-results future-test simulate planted browser-late fuzz cross arm-test wine-test apps-test
 .PHONY: container-test home-test plug-test install-test vuln pictures golden
 
 release-check: ## before a release: all that make check leaves out, for hours; TARGETS="fuzz cross" runs a part
@@ -46,8 +46,8 @@ fuzz: ## each fuzz target for FUZZTIME (1s)
 	@deploy/tests/fuzz $(FUZZTIME)
 
 cross: ## compile and vet for the other systems
-	GOOS=darwin GOARCH=arm64 go vet ./...
-	GOOS=linux GOARCH=arm GOARM=6 go vet ./...
+	GOOS=darwin GOARCH=arm64 go vet -tags house ./...
+	GOOS=linux GOARCH=arm GOARM=6 go vet -tags house ./...
 	GOOS=freebsd GOARCH=amd64 go build ./cmd/todod ./cmd/todo
 	GOOS=windows GOARCH=amd64 go build -o /dev/null ./cmd/todo
 
@@ -55,9 +55,14 @@ cross: ## compile and vet for the other systems
 arm-test: ## run amd64, arm64 and 32-bit ARM in one cluster, and fill a 32-bit node
 	ARM_TEST=1 $(GOTEST) -v ./deploy/tests/arm
 
+# It needs wine and wine64.
+wine-test: ## check under Wine that the command of todo lock ends with the lock on Windows
+	GOOS=windows GOARCH=amd64 go test -count=1 -vet=off -exec wine ./cmd/todo/internal/job
+
+# The tests with the tag house play a whole household. The tag spares make test the compiling of a browser's driver.
 # It needs root, thunderbird and certutil. unshare keeps all its traffic on this machine.
 apps-test: ## let Thunderbird sign in over HTTPS, and add, tick, postpone and move to-dos in a shared list
-	APPS_TEST=1 $(GOTEST) -v -exec 'unshare --net' -run '^TestApps' ./cmd/todod/e2e
+	APPS_TEST=1 $(GOTEST) -tags house -v -exec 'unshare --net' -run '^TestApps' ./cmd/todod/e2e
 
 # It needs root, docker.io, iptables, caddy, docker-compose and traefik. It starts an engine of its own, which has no way out.
 container-test: ## run deploy/single/compose.yaml on Docker, through restarts, forged addresses and backups
@@ -65,13 +70,13 @@ container-test: ## run deploy/single/compose.yaml on Docker, through restarts, f
 
 # It needs root, keepalived, nftables, restic, chromium and certutil. Its machines are network namespaces without a way out.
 home-test: ## get a certificate without an open port, renew it after a machine died, and restore from restic after a fire
-	HOME_TEST=1 $(GOTEST) -v -run '^TestHome' ./cmd/todod/e2e
+	HOME_TEST=1 $(GOTEST) -tags house -v -run '^TestHome' ./cmd/todod/e2e
 
 # It needs root, keepalived, caddy, nginx, vdirsyncer, chromium and certutil. unshare keeps all its traffic on this machine.
 # Each test needs a namespace of its own, and so a process.
 PLUG_TESTS ?= TestPullThePlug|TestHouseLosesPower
 plug-test: build ## cut the power of each of three machines, then of all, which return with wrong clocks
-	$(foreach name,$(subst |, ,$(PLUG_TESTS)),PLUG=1 $(GOTEST) -v -exec 'unshare --net' -run '^$(name)$$' ./cmd/todod/e2e &&) true
+	$(foreach name,$(subst |, ,$(PLUG_TESTS)),PLUG=1 $(GOTEST) -tags house -v -exec 'unshare --net' -run '^$(name)$$' ./cmd/todod/e2e &&) true
 
 install-test: ## as root: install, upgrade and remove the package in Debian 13 and 12 under qemu
 	deploy/tests/vm/run

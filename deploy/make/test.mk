@@ -8,6 +8,9 @@ GOTEST   = $(TIMES) $(REPORT) go test -timeout 30m -count=1 -vet=off
 HEAVY    = todod/cmd/todod/e2e todod/server todod/httpapi todod/cmd/todo todod/deploy/tests todod/fsm
 BROWSER  = todod/httpapi/page/browser
 HOUSEHOLD = todod/httpapi/page/household
+PAGE_UNIT = todod/httpapi/page/unit
+# These check the source and the other checks, so make lint runs them.
+LINTS    = todod/deploy/tests/lint todod/deploy/tests/core todod/deploy/tests/planted todod/httpapi/page/build
 # The name of a slow test ends in _Slow. That of a test with a limit in seconds ends in _Timed, and it runs alone.
 SLOW     = _(Slow|Timed)$$
 # Go's test cache does not see the changes of a program that a test builds, so this leaves out the packages that may do so.
@@ -26,7 +29,7 @@ test: TIMES_FLAGS = -compile './cmd/todo ./cmd/todod'
 test:
 	@echo "The tests take a few minutes. The first run also compiles everything."
 	@GOGC=400 $(GOTEST) -exec 'env -u GOGC' -p 3 -skip '$(SKIP)' \
-		$(HEAVY) $(filter-out $(HEAVY) $(BROWSER) $(HOUSEHOLD),$(shell go list ./...))
+		$(HEAVY) $(filter-out $(HEAVY) $(BROWSER) $(HOUSEHOLD) $(PAGE_UNIT) $(LINTS),$(shell go list ./...))
 
 # A few tests of the API and of its formats start Node.js or Python. They are here too, and `make test` reports their skips.
 quick:

@@ -11,6 +11,8 @@ import (
 	"testing"
 
 	"go.yaml.in/yaml/v3"
+
+	"todod/deploy/need"
 )
 
 // queries returns the PromQL expressions of the alert rules and the dashboard.
@@ -68,7 +70,8 @@ func queries(t *testing.T) (all []string) {
 var metricName = regexp.MustCompile(`\b(todod|process|go)_[a-z_]+`)
 
 // Every metric that the alert rules and the dashboard name exists on a node.
-func TestMonitoredMetricsExist(t *testing.T) {
+func TestMonitoredMetricsExist_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	addr := freeAddr(t)
 	start(t, nil, t.TempDir(), program(t, "todod"), "serve", "--id", "n1", "--http", addr, "--raft", freeAddr(t))
 	waitReady(t, addr)

@@ -18,7 +18,8 @@ import (
 )
 
 // The programs ask questions only at a terminal, where a question would swallow the next pasted line.
-func TestFirstPagesAtATerminal(t *testing.T) {
+func TestFirstPagesAtATerminal_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	needCurl(t)
 	for _, path := range []string{"README.md", "deploy/docs/first-steps.md", "cmd/todo/README.md"} {
 		t.Run(path, func(t *testing.T) {

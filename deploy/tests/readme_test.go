@@ -67,10 +67,11 @@ func shellLines(t *testing.T, path string) (lines []string) {
 	return lines
 }
 
-// TestReadmes runs the sh blocks of every README. Each README gets its own shell, folder and free ports. A comment after four
+// TestReadmes_Slow runs the sh blocks of every README. Each README gets its own shell, folder and free ports. A comment after four
 // spaces is the expected output: "# this" for all of it, with | for a newline, or "# ~ this" for a substring. The main README writes
 // that as "# ... this ...". A comment with ## only explains the line.
-func TestReadmes(t *testing.T) {
+func TestReadmes_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	needCurl(t)
 	for _, path := range readmes(t) {
 		t.Run(path, func(t *testing.T) {
@@ -211,7 +212,8 @@ func TestMakeFormatFormatsGo(t *testing.T) {
 }
 
 // make run serves at the address in HTTP, and each command that it prints works.
-func TestMakeRun(t *testing.T) {
+func TestMakeRun_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	needCurl(t)
 	need.Programs(t, "make")
 	addr := freeAddr(t)

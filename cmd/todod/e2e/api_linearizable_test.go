@@ -16,6 +16,7 @@ import (
 	"github.com/anishathalye/porcupine"
 
 	"todod/deploy/chaos/history"
+	"todod/deploy/need"
 	"todod/deploy/testseed"
 	"todod/httpapi/api"
 )
@@ -119,7 +120,8 @@ func rows(all []api.Entry) string {
 
 // Registers and lists stay linearizable while leaders are killed and paused. Each round uses new entries and lists, so that its
 // unknown outcomes do not slow down the next round's check.
-func TestE2ELinearizable(t *testing.T) {
+func TestE2ELinearizable_Race_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	t.Parallel()
 	g := newGroup(t, 3)
 	var regs, adds history.History

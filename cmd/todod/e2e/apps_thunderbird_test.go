@@ -1,3 +1,5 @@
+//go:build house
+
 package e2e_test
 
 import (
@@ -149,13 +151,6 @@ func (s *thunderbirdStory) wantEntry(rest, want string) {
 		}
 		return containsText(a.body, want)
 	})
-}
-
-func containsText(got, want string) error {
-	if !strings.Contains(got, want) {
-		return fmt.Errorf("no %s in %s", want, got)
-	}
-	return nil
 }
 
 // keptRequest matches the uploads, and the request that first meets the challenge.

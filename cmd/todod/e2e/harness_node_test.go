@@ -97,6 +97,13 @@ func must(t *testing.T, err error) {
 	}
 }
 
+func containsText(got, want string) error {
+	if !strings.Contains(got, want) {
+		return fmt.Errorf("no %s in %s", want, got)
+	}
+	return nil
+}
+
 func poll(most time.Duration, cond func() error) error {
 	ctx, cancel := context.WithTimeout(context.Background(), most)
 	defer cancel()

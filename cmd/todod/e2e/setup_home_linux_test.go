@@ -1,3 +1,5 @@
+//go:build house
+
 package e2e_test
 
 import (

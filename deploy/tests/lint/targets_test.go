@@ -15,7 +15,8 @@ import (
 )
 
 // testTargets are the targets of make that run tests, without those that only repeat them in another way.
-const testTargets = "test slow-test browser household compat same-results arm-test apps-test container-test home-test plug-test pictures"
+const testTargets = "test lint slow-test browser household compat same-results " +
+	"arm-test wine-test apps-test container-test home-test plug-test pictures"
 
 // goTest is a call of go test in a recipe.
 type goTest string
@@ -48,7 +49,7 @@ func (g goTest) flag(name string) string {
 	return strings.Trim(value, "'\n")
 }
 
-// runs reports whether the call runs a test on Linux.
+// runs reports whether the call runs a test.
 func (g goTest) runs(test declaredTest) bool {
 	dir, file := filepath.Split(test.path)
 	dir = filepath.Clean(dir)
@@ -67,8 +68,11 @@ func (g goTest) runs(test declaredTest) bool {
 		return false
 	}
 
-	linux := build.Context{GOOS: "linux", GOARCH: "amd64", BuildTags: []string{g.flag("tags")}}
-	isBuilt, _ := linux.MatchFile(filepath.Join(root, dir), file) // a file that cannot be read is not built
+	system := build.Context{GOOS: "linux", GOARCH: "amd64", BuildTags: []string{g.flag("tags")}}
+	if slices.Contains(words, "GOOS=windows") {
+		system.GOOS = "windows"
+	}
+	isBuilt, _ := system.MatchFile(filepath.Join(root, dir), file) // a file that cannot be read is not built
 	return isBuilt
 }
 
@@ -142,7 +146,7 @@ func TestTargetsCoverTheTests(t *testing.T) {
 	})
 
 	t.Run("every checker of a planted bug is in the core", func(t *testing.T) {
-		calls := goTestsOf(t, "test core")
+		calls := goTestsOf(t, "test lint core")
 		listed := strings.Split(readFile(t, "deploy/tests/core/tests.txt"), "\n")
 		checkers := 0
 		for _, test := range tests {

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"todod/deploy/need"
 	"todod/deploy/testseed"
 	"todod/fsm"
 	"todod/fsm/todo"
@@ -23,7 +24,8 @@ import (
 
 // The copy of each client equals the list at every complete event, and no change of it lacks an event.
 // The clients reconnect at random, also in the middle of a load.
-func TestWatchedValuesEqualTheList(t *testing.T) {
+func TestWatchedValuesEqualTheList_Race_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	t.Run("without accounts", func(t *testing.T) {
 		runValuesModel(t, &valuesModel{w: apitest.NewWorld(t), rand: testseed.Rand(t, 1)})
 	})

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"todod/deploy/need"
 	"todod/deploy/testseed"
 	"todod/fsm/todo"
 	"todod/httpapi/internal/apitest"
@@ -191,7 +192,8 @@ func (run *unchangedRun) step(t *testing.T, step int) {
 	}
 }
 
-func TestUnchangedFileChangesNothingInAnySequence(t *testing.T) {
+func TestUnchangedFileChangesNothingInAnySequence_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	files := []string{
 		chores,
 		"- [ ] Paint\n  white\n- [ ] Taxes\n",
