@@ -230,10 +230,10 @@ func TestOldExportKeepsAPutThatTheHistoryLeftOut(t *testing.T) {
 		export := exportOf(w, "json")
 
 		put("new", 1000)
-		w.Do("GET", "/v1/lists/bob/entries/1/history", "").Contains(`"old"`).Omits(`"new"`)
+		w.Do("GET", "/v1/lists/bob/entries/1/history", "").Contains(`"old"`).Contains(`no longer kept]","to":"new"`)
 		if isTaggedLater {
 			w.Node.Now += 1000
-			w.ApplyOp(todo.Op{Kind: todo.Patch, List: "bob", ID: 1, Fields: todo.Fields{Set: todo.FieldPriority, More: &todo.More{Priority: 1}}})
+			w.ApplyOp(todo.Op{Kind: todo.Patch, List: "bob", ID: 1, Fields: todo.Fields{Set: todo.FieldTags, More: &todo.More{Tags: []string{"db"}}}})
 		}
 		importInto(w, export)
 		w.Do("GET", path, "").Want(http.StatusOK, "new")
