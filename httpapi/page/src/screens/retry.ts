@@ -156,7 +156,8 @@ export async function retry(blocked: Change): Promise<void> {
   const c = withoutRefusedParent(followed(blocked, storedLists()));
   if (await wouldReplaceBytes(c)) return;
   const gone = c.kind === "lost" || mayNameOthers(c) ? await findGone(c) : new Set<string>();
-  const isAddedAnew = (edit: Edit): boolean => edit.op === "add" || (c.kind === "lost" && gone.has(keyOf(edit.list, edit.id)));
+  const isAddedAnew = (edit: Edit): boolean =>
+    edit.op === "add" || (c.kind === "lost" && gone.has(keyOf(edit.list, edit.id)));
   const toValues = c.edits?.find((edit) => holdsValues(edit.list) && isAddedAnew(edit));
   if (toValues && !(await mayGetToDo(toValues.list))) return; // the node takes whatever is added for a to-do
   if (!blockedChanges().includes(blocked)) return;
