@@ -9,6 +9,7 @@ import (
 func TestLeaderThatStopsTellsItsCommitIndex(t *testing.T) {
 	withCluster(t, 2, func(t *testing.T, s *sim) {
 		leader, follower := s.resolve("leader"), s.followers()[0]
+		s.setSyncTime(5*time.Millisecond, leader, follower) // so the old leader is gone before it has stored an entry of the next
 		s.mustAddEntries(leader, 1)
 		s.node(leader).HandOver(t.Context())
 		s.crash(leader)
