@@ -28,7 +28,8 @@ func TestNoPlaceIsSentUnasked(t *testing.T) {
 			t.Fatal(err)
 		}
 		eve.attach(name, string(original))
-		if strings.HasPrefix(name, "ask") {
+		isUndecodable := name == "gps_video_without_end.jpg" // the page cleans a JPEG by drawing it
+		if strings.HasPrefix(name, "ask") || isUndecodable {
 			eve.waitText("dialog.ask", name)
 			eve.press("Cancel")
 			eve.wait(`!document.querySelector("dialog.ask")`)
