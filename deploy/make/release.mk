@@ -55,7 +55,7 @@ cross: ## compile and vet for the other systems
 arm-test: ## run amd64, arm64 and 32-bit ARM in one cluster, and fill a 32-bit node
 	ARM_TEST=1 $(GOTEST) -v ./deploy/tests/arm
 
-# It needs wine and wine64.
+# It needs a Wine with bcryptprimitives.dll, which every Go program loads. Debian 12's Wine 8 lacks that file.
 wine-test: ## check under Wine that the command of todo lock ends with the lock on Windows
 	GOOS=windows GOARCH=amd64 go test -count=1 -vet=off -exec wine ./cmd/todo/internal/job
 
