@@ -21,6 +21,9 @@ var otherFormats = regexp.MustCompile(`^(` +
 	`4949(2a|2b|55)00|4d4d00(2a|2b)|494952(4f|53)|46554a4946494c4d|` + // II, MM and FUJIFILM
 	`1a45dfa3|52494646.{8}41564920)`)
 
+// gifXMP begins the XMP of a GIF, which is the only place for a location in that format (XMP, part 3).
+const gifXMP = "XMP DataXMP"
+
 // signatureSize is the number of bytes that otherFormats needs.
 const signatureSize = 12
 
@@ -36,6 +39,8 @@ func WithoutLocation(file []byte) (clean []byte, removed bool, err error) {
 	case bytes.HasPrefix(file, []byte("RIFF")) && len(file) >= riffHeaderSize && string(file[8:12]) == "WEBP":
 		err = c.copyWebP(file)
 	case otherFormats.MatchString(hex.EncodeToString(file[:min(len(file), signatureSize)])):
+		err = ErrFormat
+	case bytes.HasPrefix(file, []byte("GIF8")) && bytes.Contains(file, []byte(gifXMP)):
 		err = ErrFormat
 	}
 

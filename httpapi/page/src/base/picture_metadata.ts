@@ -30,6 +30,7 @@ const otherFormats =
 /** isOtherRecording reports whether a file is a photo or video in a format whose metadata the page cannot remove. */
 export async function isOtherRecording(file: Blob): Promise<boolean> {
   const head = new Uint8Array(await file.slice(0, 12).arrayBuffer());
+  if (text(head, 0, 4) === "GIF8") return (await file.text()).includes("XMP DataXMP"); // only XMP can give a GIF a location
   return otherFormats.test([...head].map((byte) => byte.toString(16).padStart(2, "0")).join(""));
 }
 
