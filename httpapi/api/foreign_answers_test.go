@@ -17,7 +17,7 @@ var answeredWithNothing = strings.Fields(`
 	DeleteTarget TestTarget KeepTarget SetAlerts SetNotices StartChanges StopChanges Mute SetNotify Snooze EndSnooze
 	EraseMoved PurgeDeletedList EndLink EndFeed
 	RemoveMember Promote JoinGroup Transfer SetClockBack DismissProblem RemoveProvider
-	SetDisplayName SetPassword SignOut EndToken EndProgramTokens DismissPerson`)
+	SetDisplayName SetPassword ChangePassword SignOut EndToken EndProgramTokens DismissPerson`)
 
 // A proxy's default site, or another program at the address, answers each request with a success.
 func TestNoCallBelievesAnotherProgram(t *testing.T) {

@@ -41,8 +41,14 @@ func (c *Client) Grants(ctx context.Context) (Grants, error) {
 }
 
 // SetPassword changes the password of the person who is signed in. Their other sessions end, and so do their grants, except
-// those in p.Keep. It returns the grants that have ended.
-func (c *Client) SetPassword(ctx context.Context, p NewPassword) (ended Grants, err error) {
+// those in p.Keep.
+func (c *Client) SetPassword(ctx context.Context, p NewPassword) error {
+	_, err := c.ChangePassword(ctx, p)
+	return err
+}
+
+// ChangePassword is SetPassword, and also returns the grants that have ended.
+func (c *Client) ChangePassword(ctx context.Context, p NewPassword) (ended Grants, err error) {
 	_, err = c.do(ctx, call{method: http.MethodPut, path: "/v1/session/password", jsonBody: p}, &ended)
 	return ended, err
 }

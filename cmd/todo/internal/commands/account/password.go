@@ -46,7 +46,7 @@ Scripts send the old and the new password on standard input, a line each.`,
 			return err
 		}
 
-		ended, err := c.SetPassword(ctx, change)
+		ended, err := c.ChangePassword(ctx, change)
 		if err := terminal.PrintSuccess(cmd, err, "changed the password"); err != nil {
 			return err
 		}
