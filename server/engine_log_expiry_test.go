@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -180,8 +181,9 @@ func TestRestoredBytesLeaveTheFolder_Slow(t *testing.T) {
 		s.checkAckedWrites()
 		s.passHours(24, func() {})
 		s.wantStagedBackups(stagedDeleted)
+		isSavedByRestore := func(name string) bool { return strings.HasPrefix(name, "before-restore-") } // for seven days
 		for _, id := range s.ids {
-			if found := s.filesWithPrivateText(id); found != nil {
+			if found := slices.DeleteFunc(s.filesWithPrivateText(id), isSavedByRestore); len(found) > 0 {
 				t.Errorf("%s has the photo in %q", id, found)
 			}
 		}
