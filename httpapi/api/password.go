@@ -49,6 +49,6 @@ func (c *Client) SetPassword(ctx context.Context, p NewPassword) error {
 
 // ChangePassword is SetPassword, and also returns the grants that have ended.
 func (c *Client) ChangePassword(ctx context.Context, p NewPassword) (ended Grants, err error) {
-	_, err = c.do(ctx, call{method: http.MethodPut, path: "/v1/session/password", jsonBody: p}, &ended)
+	_, err = c.do(ctx, call{method: http.MethodPut, path: "/v1/session/password", jsonBody: p}, optionalAnswer{&ended})
 	return ended, err
 }

@@ -17,6 +17,9 @@ import (
 // rawAnswer is a body that is not JSON, or no body, on a route that sends Todod-Index.
 type rawAnswer []byte
 
+// optionalAnswer is JSON on a route where a node that is not upgraded yet sends nothing.
+type optionalAnswer struct{ result any }
+
 // probeAnswer is the body "OK" of a health check.
 type probeAnswer struct{}
 
@@ -51,9 +54,9 @@ func decode(resp *http.Response, body []byte, out any) error {
 			return errNoIndex
 		}
 		*out = body
-	case *Grants:
-		if resp.StatusCode != http.StatusNoContent { // with which a node that is not upgraded yet answers a new password
-			return decodeJSON(resp, body, out)
+	case optionalAnswer:
+		if len(body) > 0 {
+			return decodeJSON(resp, body, out.result)
 		}
 	default:
 		return decodeJSON(resp, body, out)
