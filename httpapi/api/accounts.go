@@ -92,7 +92,7 @@ type Credential struct {
 	ReadOnly bool       `json:"read_only,omitempty"`
 	Lists    []string   `json:"lists,omitzero"` // the only lists that it may use; nil means all lists, and empty means none
 	Since    time.Time  `json:"since"`
-	Used     time.Time  `json:"used"` // accurate to a day
+	Used     time.Time  `json:"used"` // accurate to a day; equal to Since if no use is recorded
 	Ends     *time.Time `json:"ends,omitempty"`
 	Current  bool       `json:"current,omitempty"` // this request uses it
 	Purpose  string     `json:"purpose,omitempty"` // "" for lists

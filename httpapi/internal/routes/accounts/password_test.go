@@ -134,6 +134,29 @@ func TestNewPasswordKeepsTheChosenGrants(t *testing.T) {
 	})
 }
 
+func TestFirstUseOfATokenIsRecordedOnce(t *testing.T) {
+	apitest.InHousehold(t, func(h *apitest.Household) {
+		g := withCarolina(h)
+		usePhone := func() (recorded time.Time) {
+			h.Pass(time.Minute)
+			g.uses["phone"]().Want(http.StatusOK, "")
+			h.Pass(time.Second) // the use is recorded in the background
+
+			var all api.Grants
+			h.Must("carolina", "GET", passwordPath, "").Decode(&all)
+			return all.Grants[slices.IndexFunc(all.Grants, func(g api.Grant) bool { return g.Name == "phone" })].Used
+		}
+
+		first := usePhone()
+		wantNamed(t, h.As("carolina", "GET", passwordPath, ""),
+			"feed calendar", "feed stolen feed", "link grandma wishes", "link stolen link wishes",
+			"token phone 2000-01-01", "token stolen token")
+		if second := usePhone(); !second.Equal(first) {
+			t.Errorf("a second use on the same day moved the last use from %v to %v, want no write", first, second)
+		}
+	})
+}
+
 func TestRefusedPasswordEndsNothing(t *testing.T) {
 	apitest.InHousehold(t, func(h *apitest.Household) {
 		g := withCarolina(h)
