@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -85,6 +86,10 @@ To replace a token without an outage, make a new one with 'todod user token', gi
 
 	return adminCommand(cmd, &conn, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		all, err := c.ProgramTokens(ctx, args[0])
+		if errors.Is(err, api.CodeMethod) { // a node of 0.14.0 has only POST and DELETE there
+			tooOld := fmt.Errorf("the node at %s is too old to show tokens: upgrade it to 0.15.0 or later first", api.AsError(err).Addr)
+			return &cli.Error{Code: cli.Conflict, Err: tooOld}
+		}
 		if err != nil {
 			return err
 		}
@@ -120,7 +125,11 @@ func printProgramTokens(cmd *cobra.Command, conn *cli.Connection, all api.Creden
 		if t.Lists != nil {
 			lists = cmp.Or(strings.Join(t.Lists, ", "), "none")
 		}
-		rows = append(rows, []string{t.ID, t.Since.Local().Format(time.DateTime), t.Used.Local().Format(time.DateOnly), may, lists})
+		used := "-"
+		if !t.Used.Equal(t.Since) {
+			used = t.Used.Local().Format(time.DateOnly)
+		}
+		rows = append(rows, []string{t.ID, t.Since.Local().Format(time.DateTime), used, may, lists})
 	}
 	return cli.Table(cmd.OutOrStdout(), rows)
 }
