@@ -47,11 +47,14 @@ Scripts send the old and the new password on standard input, a line each.`,
 		}
 
 		ended, err := c.ChangePassword(ctx, change)
-		if err := terminal.PrintSuccess(cmd, err, "changed the password"); err != nil {
+		if refusal := api.AsError(err); refusal != nil && refusal.Field == "old" {
+			refusal.Detail = "the password until now is wrong: nothing was changed, try again"
+		}
+		if err != nil {
 			return err
 		}
-		for _, g := range ended.Grants {
-			fmt.Fprintln(cmd.OutOrStdout(), cli.Safe("ended the "+grantName(g)))
+		if err := printEnded(a, cmd, ended); err != nil {
+			return err
 		}
 		reminders.TellOfUnconfirmedTargets(ctx, c, cmd)
 		return nil
@@ -59,15 +62,43 @@ Scripts send the old and the new password on standard input, a line each.`,
 	return cmd
 }
 
+// printEnded prints the result of a new password.
+func printEnded(a *app.App, cmd *cobra.Command, ended api.Grants) error {
+	if ended.Grants == nil { // a node of 0.14.0 answers without a body
+		ended.Grants = []api.Grant{}
+	}
+	if a.JSON() {
+		return cli.PrintJSON(cmd.OutOrStdout(), ended)
+	}
+
+	lines := []string{"changed the password"}
+	for _, g := range ended.Grants {
+		lines = append(lines, cli.Safe("ended the "+grantName(g)))
+	}
+	_, err := fmt.Fprintln(cmd.OutOrStdout(), strings.Join(lines, "\n"))
+	return err
+}
+
+// grantsEndFrom is the first cluster version in which a new password ends tokens, feeds and links.
+const grantsEndFrom = 11
+
+// grantsStay is the remark for an earlier cluster version.
+const grantsStay = "todo: your tokens, feeds and public links stay valid, because the cluster is not upgraded to 0.15.0 yet. " +
+	"'todo token', 'todo feed' and 'todo link LIST' show them, and end one with --end ID"
+
 // chooseKept shows the tokens, feeds and links that a new password would end, apart from those with the IDs in keep. It returns
 // keep, with the IDs of those that the user chooses at a terminal.
 func chooseKept(ctx context.Context, a *app.App, c *api.Client, cmd *cobra.Command, keep []string) ([]string, error) {
 	all, err := c.Grants(ctx)
-	if err != nil && !errors.Is(err, api.CodeMethod) { // a node that is not upgraded yet lacks the route, and ends none
+	if err != nil && !errors.Is(err, api.CodeMethod) { // a node that is not upgraded yet lacks the route
 		return nil, err
 	}
-	if len(all.Grants) == 0 { // as before cluster version 11, which takes no IDs to keep
-		return nil, nil
+	if len(all.Grants) == 0 { // as before grantsEndFrom, where a change takes no IDs to keep
+		version, err := c.ClusterVersion(ctx)
+		if err == nil && version < grantsEndFrom {
+			fmt.Fprintln(cmd.ErrOrStderr(), grantsStay)
+		}
+		return nil, err
 	}
 	ending := slices.DeleteFunc(all.Grants, func(g api.Grant) bool { return slices.Contains(keep, g.ID) })
 	if len(ending) == 0 {
@@ -75,7 +106,8 @@ func chooseKept(ctx context.Context, a *app.App, c *api.Client, cmd *cobra.Comma
 	}
 
 	fmt.Fprintln(cmd.ErrOrStderr(), "A new password ends these. Whatever uses them will stop, such as a phone or nightly backups.")
-	if err := cli.Table(cmd.ErrOrStderr(), grantRows(ending, a.Now().Location())); err != nil {
+	width := cli.Columns(cmd.ErrOrStderr())
+	if err := cli.FoldedTable(cmd.ErrOrStderr(), grantRows(ending, a.Now().Location()), width); err != nil {
 		return nil, err
 	}
 	if !terminal.Interactive(cmd) {
