@@ -15,11 +15,13 @@ var (
 )
 
 // otherFormats matches the first bytes of the other formats of cameras, in hexadecimal digits: HEIC, AVIF, MP4 and QuickTime,
-// JPEG XL and JPEG 2000, TIFF and raw files, Matroska, and AVI. The web app has the same pattern in picture_metadata.ts.
+// JPEG XL and JPEG 2000, TIFF and raw files, Matroska, AVI, ASF, and MPEG streams such as AVCHD.
+// The web app has the same pattern in picture_metadata.ts.
 var otherFormats = regexp.MustCompile(`^(` +
 	`00.{6}(66747970|6d6f6f76|6d646174|77696465|4a584c20|6a502020)|` + // the boxes ftyp, moov, mdat, wide, "JXL " and "jP  "
 	`4949(2a|2b|55)00|4d4d00(2a|2b)|494952(4f|53)|46554a4946494c4d|` + // II, MM and FUJIFILM
-	`1a45dfa3|52494646.{8}41564920)`)
+	`1a45dfa3|52494646.{8}41564920|3026b2758e66cf11|000001ba|` + // Matroska, AVI, ASF and an MPEG program stream
+	`(.{8})?47[46]0(00|10|11|1f)[13])`) // a transport stream begins with a table (ISO 13818-1), in AVCHD after a timestamp
 
 // gifXMP begins the XMP of a GIF, which is the only place for a location in that format (XMP, part 3).
 const gifXMP = "XMP DataXMP"

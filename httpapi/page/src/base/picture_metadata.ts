@@ -22,10 +22,11 @@ export async function isPNGOrWebP(file: Blob): Promise<boolean> {
 
 /**
  * otherFormats matches the first bytes of the other formats of cameras, in hexadecimal digits: HEIC, AVIF, MP4 and QuickTime,
- * JPEG XL and JPEG 2000, TIFF and raw files, Matroska, and AVI. The package photo of todo has the same pattern.
+ * JPEG XL and JPEG 2000, TIFF and raw files, Matroska, AVI, ASF, and MPEG streams such as AVCHD.
+ * The package photo of todo has the same pattern.
  */
 const otherFormats =
-  /^(00.{6}(66747970|6d6f6f76|6d646174|77696465|4a584c20|6a502020)|4949(2a|2b|55)00|4d4d00(2a|2b)|494952(4f|53)|46554a4946494c4d|1a45dfa3|52494646.{8}41564920)/;
+  /^(00.{6}(66747970|6d6f6f76|6d646174|77696465|4a584c20|6a502020)|4949(2a|2b|55)00|4d4d00(2a|2b)|494952(4f|53)|46554a4946494c4d|1a45dfa3|52494646.{8}41564920|3026b2758e66cf11|000001ba|(.{8})?47[46]0(00|10|11|1f)[13])/;
 
 /** isOtherRecording reports whether a file is a photo or video in a format whose metadata the page cannot remove. */
 export async function isOtherRecording(file: Blob): Promise<boolean> {
