@@ -43,6 +43,14 @@ func TestAttachAsksBeforeItSendsWhatItCannotClean(t *testing.T) {
 	h.wantRemark("attach home 1 "+text, 0, "")
 }
 
+func TestRefusedAttachCallsNoPhotoSent(t *testing.T) {
+	h := newHousehold(t, "add home Tap")
+	out, code := h.try("attach home 1 internal/photo/testdata/gps.jpg internal/photo/testdata/ask.heic")
+	if code != 2 || strings.Contains(out, "gps.jpg") {
+		t.Errorf("attach exits with %d and says %q, want 2 and no word about gps.jpg", code, out)
+	}
+}
+
 func TestAttachMeasuresAPhotoAfterCleaning(t *testing.T) {
 	h := newHousehold(t, "add home Tap")
 	photo, err := os.ReadFile("internal/photo/testdata/gps.jpg")
