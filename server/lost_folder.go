@@ -136,3 +136,14 @@ func (n *Node) secondClusterProblems() []Problem {
 	}
 	return []Problem{{Kind: "second_cluster", Node: n.id, Text: n.id + " has become a second cluster", Detail: calls.explain(n.id)}}
 }
+
+// CheckSecondCluster returns an error while another cluster calls this node as its member, although it works on its own.
+// It is for health checks, so that a proxy sends that cluster's clients elsewhere. Ready ignores it, so that backups go on.
+// The error ends with the calls, because the caller proves nothing, and may have removed this node.
+func (n *Node) CheckSecondCluster() error {
+	calls := n.lostFolder.ignored.Load()
+	if calls == nil || time.Since(calls.last) >= lastingCalls {
+		return nil
+	}
+	return nodeerr.Refuse(nodeerr.Joining, "this node has become a second cluster: %s", calls.explain(n.id))
+}

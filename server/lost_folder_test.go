@@ -155,6 +155,14 @@ func TestNodeWithOwnDataIgnoresCallsForItsID(t *testing.T) {
 				s.startOthersOfWiped()
 				s.wantWorksAlone("n3")
 				s.wantDiagnosis("n3", "n3 has become a second cluster")
+				if err := s.node("n3").CheckSecondCluster(); kindOf(err) != nodeerr.Joining {
+					t.Errorf("the health check gave %v, want a refusal", err)
+				}
+				s.wantNoError(s.node("n3").Ready()) // scheduled backups need it
+
+				s.retryAtLeader("remove n3", func(n *Node) error { return n.RemoveMember(t.Context(), "n3") })
+				time.Sleep(2 * lastingCalls)
+				s.wantNoError(s.node("n3").CheckSecondCluster())
 			})
 		})
 	}
