@@ -51,6 +51,9 @@ func goldenListKinds(n *node) {
 
 	n.want(todo.OK, as("kim", renameListOp("flags", "switches")))
 	n.want(todo.NoList, as("kim", valueOp("flags", "k", "v", 0)))
+	n.want(todo.NoList, as("kim", addOp("flags", "hello")))
+	revealed := n.want(todo.OK, as("kim", addOp("switches", "hello")))
+	n.want(todo.OK, as("kim", undoOp(revealed.Rev)))
 	n.want(todo.OK, as("kim", putKeyOp("tickets", "gh-12", "Fix the login")))
 	n.want(todo.OK, as("kim", valueOp("tickets", "gh-12", "open", 0), lockOp("tickets", "job")))
 	n.want(todo.HasLifetime, as("kim", titleOp("tickets", 2, "Mine")))
@@ -310,4 +313,54 @@ func TestFormerNameOfAListRefusesAStore(t *testing.T) {
 	n.want(todo.OK, todoCommand(renameListOp("app", "gone")))
 	n.want(todo.OK, todoCommand(deleteListOp("gone")))
 	n.want(todo.OK, todoCommand(lockOp("app", "job")))
+}
+
+func TestFormerNameOfValuesIsNotReusedInPassing(t *testing.T) {
+	for name, first := range map[string]todo.Op{"a lock": lockOp("app", "job"), "a value": valueOp("app", "k", "v", 0)} {
+		t.Run(name, func(t *testing.T) {
+			n := newCurrentNode(t)
+			n.addPeople("ann", "eve")
+			n.want(todo.OK, as("ann", first, addOp("home", "milk")))
+			n.want(todo.OK, as("ann", renameListOp("app", "billing")))
+			for _, op := range []todo.Op{
+				addOp("app", "hello"), putKeyOp("app", "z", "Hello"), shareOp("app", "eve", todo.Read),
+				moveToListOp("home", 1, "app"), {Kind: todo.Copy, List: "home", ID: 1, To: "app"},
+			} {
+				n.want(todo.NoList, as("ann", op))
+			}
+
+			n.want(todo.OK, as("ann", todo.Op{Kind: todo.AddList, List: "app"}))
+			n.want(todo.OK, as("ann", addOp("app", "hello")))
+			n.want(todo.OK, as("ann", renameListOp("home", "house")))
+			n.want(todo.OK, as("ann", addOp("home", "the former name of a list of to-dos is free")))
+		})
+	}
+}
+
+func TestUndoBringsBackTheMark(t *testing.T) {
+	n := newCurrentNode(t)
+	n.addPeople("ann", "eve")
+	n.want(todo.OK, as("ann", valueOp("app", "k", "v", 0), addOp("home", "milk")))
+	n.want(todo.OK, as("ann", shareOp("app", "eve", todo.Write)))
+	undo := func(who string, done Result, wantMark bool) Result {
+		t.Helper()
+		undone := n.want(todo.OK, as(who, undoOp(done.Rev)))
+		n.wantMark("app", wantMark)
+		return undone
+	}
+
+	for _, op := range []todo.Op{addOp("app", "bread"), moveToListOp("home", 1, "app")} {
+		undone := undo("ann", n.want(todo.OK, as("ann", op)), true)
+		redone := undo("ann", undone, false)
+		undo("ann", redone, true)
+	}
+
+	// Another to-do has come since, and its own undo finds a list that was ordinary already.
+	first := n.want(todo.OK, as("ann", addOp("app", "one")))
+	second := n.want(todo.OK, as("ann", addOp("app", "two")))
+	undo("ann", first, false)
+	undo("ann", second, false)
+
+	n.want(todo.OK, as("ann", markOp("app", true)))
+	undo("eve", n.want(todo.OK, as("eve", addOp("ann/app", "a guest may not mark"))), false)
 }

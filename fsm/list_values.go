@@ -46,6 +46,12 @@ func (a *actor) changesMark(op *todo.Op) bool {
 	return fields.Values != more.Values && !more.Undecided
 }
 
+// SenderOwns implements todo.Owners.
+func (v *applyView) SenderOwns(list string) bool {
+	owner, _ := v.sender.owner(list)
+	return !v.sender.hasAccounts() || v.sender.rightTo(owner, list) == todo.Own
+}
+
 // MeansShared reports whether a program has no list of a name, but a share with that short name.
 func (v *View) MeansShared(list string) bool {
 	defer v.guard(debug.SetPanicOnFault(true))

@@ -11,6 +11,9 @@ func (tx *Txn) add(op *Op, now int64, rev uint64) (Item, Code) {
 	if list.Entries >= MaxEntries {
 		return Item{}, ListFull
 	}
+	if tx.isReserved(&list) {
+		return Item{}, NoList
+	}
 
 	tx.createIfMissing(&list)
 	list.LastID++

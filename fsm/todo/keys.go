@@ -122,15 +122,43 @@ func (op *Op) IsStoreStep() bool {
 // usesFormerName reports whether a step of a store names a list that has another name now. Its keys must not count as
 // missing, and a put must not create a new list, because either would free every lock.
 func (tx *Txn) usesFormerName(op *Op) bool {
-	if !tx.follows(rule.FormerNamesStay) || !op.IsStoreStep() {
+	if !op.IsStoreStep() {
 		return false
 	}
 	name := tx.list(op.List)
-	was := name.More.Get().Was
-	if name.exists() || was == 0 {
-		return false
+	return tx.renamedFrom(&name).Num != 0
+}
+
+// isReserved reports whether a name is the former one of a list of values. Only AddList creates a list under such a name,
+// because the programs that still use it would find their keys missing and their locks free.
+func (tx *Txn) isReserved(name *List) bool {
+	return tx.renamedFrom(name).More.Get().Values
+}
+
+// renamedFrom returns the living list that once had a name which is now unused. Its Num is 0 if there is none.
+func (tx *Txn) renamedFrom(name *List) List {
+	if name.exists() || !tx.follows(rule.FormerNamesStay) {
+		return List{}
 	}
-	return tx.list(tx.nameOf(was)).Num == was // else it was deleted since
+	was := name.More.Get().Was
+	if was == 0 {
+		return List{}
+	}
+	if list := tx.list(tx.nameOf(was)); list.Num == was { // else it was deleted since
+		return list
+	}
+	return List{}
+}
+
+// ListToCreate returns the name of the list that the operation creates if it is missing, or "".
+func (op *Op) ListToCreate() string {
+	switch {
+	case op.Kind == Move, op.Kind == Copy:
+		return op.To
+	case op.Kind == Add, op.Kind == AddList, op.Kind == Share && op.May != NoRight, op.MayCreate():
+		return op.List
+	}
+	return ""
 }
 
 // entryByUID returns the entry of a list that has a UID. It ignores the entry with ID except.

@@ -125,6 +125,9 @@ func (tx *Txn) share(op *Op, rev uint64) (Item, Code) {
 	if !list.exists() && op.May == NoRight { // revoking a right creates no list
 		return Item{}, NoList
 	}
+	if tx.isReserved(&list) {
+		return Item{}, NoList
+	}
 	item := Item{Kind: Share, List: op.List, Entry: Entry{Rev: list.Rev}, Origin: Ref{List: op.To}}
 	if list.exists() && tx.view.Shared(list.Num, op.To) == op.May {
 		return item, OK // the person has this right already

@@ -48,6 +48,7 @@ func (tx *Txn) undo(op *Op, now int64, rev uint64) (Item, Code) {
 			return Item{}, code
 		}
 		tx.adoptAfterUndo(changes, now, rev)
+		tx.markAgain(items, rev)
 		return tx.undoOutcome(changes, skippedLists)
 	}
 	return Item{}, UndoConflict

@@ -59,10 +59,15 @@ func (tx *Txn) checkMark(list *List, more *ListMore) (item Item, code Code) {
 	if !more.Values || list.More.Get().Values {
 		return Item{}, OK
 	}
+	return tx.findToDo(list, nil)
+}
+
+// findToDo refuses a list that had a to-do before the command, except those whose IDs are in gone, or that is too large to read.
+func (tx *Txn) findToDo(list *List, gone map[uint64]bool) (item Item, code Code) {
 	readBytes := 0
 	tx.view.Scan(list.Num, func(e *Entry, rowSize int) bool {
 		readBytes += rowSize
-		if !e.IsPlainValue() {
+		if !e.IsPlainValue() && !gone[e.ID] {
 			item = Item{Kind: Put, List: list.Name, Entry: e.Clone()}
 			code = HasToDo
 		} else if readBytes > MaxMarkBytes {
@@ -94,6 +99,51 @@ func (tx *Txn) unmarkLists(rev uint64) (changes []Item) {
 	return changes
 }
 
+// markAgain follows the undo of a rev whose changes are items. If a to-do of that rev cleared the mark of a list, and the undo has
+// left only values there, the mark returns. As with any mark, the sender must own the list.
+func (tx *Txn) markAgain(items []Item, rev uint64) {
+	if !tx.follows(rule.MarksReturn) {
+		return
+	}
+	for i := range items {
+		if items[i].ListChange == nil {
+			continue
+		}
+		list := tx.list(items[i].List)
+		more := list.More.Get()
+		isMarkChange := *items[i].ListChange == ListChange{Num: list.Num}
+		if !isMarkChange || more.Values || tx.gaveToDo(list.Num) || !tx.senderOwns(list.Name) {
+			continue
+		}
+		gone := tx.removedToDos(list.Num)
+		if len(gone) == 0 { // the rev has set the mark, or its to-do stays
+			continue
+		}
+		if _, code := tx.findToDo(&list, gone); code != OK {
+			continue
+		}
+
+		more.Values = true
+		list.More = &more
+		tx.setList(list)
+		tx.sideEffects = append(tx.sideEffects, markChange(&list, rev))
+	}
+}
+
+// removedToDos returns the IDs of the to-dos that the command has taken out of a list.
+func (tx *Txn) removedToDos(listNum uint64) map[uint64]bool {
+	ids := map[uint64]bool{}
+	for i := range tx.Entries {
+		if e := &tx.Entries[i]; e.Num == listNum && e.Gone && !e.Entry.IsPlainValue() {
+			ids[e.Entry.ID] = true
+		}
+	}
+	return ids
+}
+
+// senderOwns reports whether a list belongs to the command's sender.
+func (tx *Txn) senderOwns(list string) bool { return tx.Owners == nil || tx.Owners.SenderOwns(list) }
+
 // isNew reports whether the command has created a list.
 func (tx *Txn) isNew(list *List) bool { return list.Num >= tx.view.NextNum() }
 
@@ -105,7 +155,7 @@ func markChange(list *List, rev uint64) Item {
 		Entry:      Entry{Rev: rev},
 		Origin:     Ref{List: list.Name},
 		Changed:    true,
-		ListChange: &ListChange{Num: list.Num}, // names no field, so an undo leaves the mark
+		ListChange: &ListChange{Num: list.Num}, // names no field, so that a guest may undo it; see markAgain
 	}
 }
 
