@@ -29,24 +29,37 @@ func StoreDetail(code todo.Code) string {
 // OutOfReach returns the error for a list whose keys the caller cannot reach under a name, or else nil. A program would take
 // 404 or an empty set for missing keys. The error is the same whether or not somebody else's list exists.
 func OutOfReach(v *fsm.View, list string) *Error {
-	if v.HasAccounts() && v.May(list) == todo.NoRight {
-		refusal := New(api.CodeForbidden,
-			"no list of that name is shared with you, or your token does not cover it: check the name, or ask the list's owner")
-		refusal.Reason = "no_access"
-		return refusal
-	}
 	if _, exists := v.List(list); exists {
 		return nil
 	}
+	if renamed, ok := v.RenamedFrom(list); ok {
+		return listRenamed(list, renamed.Name)
+	}
 
-	if now, isRenamed := v.Renamed(list); isRenamed {
-		refusal := New(api.CodeConflict, "the list is called %q now: use that name, or rename it back; "+
-			"for a new list of the old name, first create it in the web app or with POST /v1/lists", now)
-		refusal.Reason = "list_renamed"
+	_, isRenamed := v.Renamed(list) // the caller's token covers only the former name
+	if isRenamed || v.HasAccounts() && v.May(list) == todo.NoRight {
+		refusal := New(api.CodeForbidden,
+			"no list of that name is shared with you, or your token does not cover it: check the name, or ask the list's owner")
+		refusal.Reason = "no_access"
 		return refusal
 	}
 	if v.MeansShared(list) {
 		return Refusal(fsm.HidesShared)
 	}
 	return nil
+}
+
+// ReservedName returns the error for creating a list in passing under the former name of a list of values, or else nil.
+func ReservedName(v *fsm.View, list string) *Error {
+	if renamed, ok := v.RenamedFrom(list); ok && renamed.More.Get().Values {
+		return listRenamed(list, renamed.Name)
+	}
+	return nil
+}
+
+func listRenamed(former, now string) *Error {
+	refusal := New(api.CodeConflict, "the list %q is called %q now: use that name, or rename it back; "+
+		"for a new list of the old name, first create it in the web app, with 'todo list NAME --create' or with POST /v1/lists", former, now)
+	refusal.Reason = "list_renamed"
+	return refusal
 }

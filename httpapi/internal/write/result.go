@@ -60,8 +60,13 @@ func explainMissingList(req *web.Request, op *todo.Op, rev uint64, refusal *prob
 	defer r.Close()
 
 	list := todo.NFC(op.List)
-	cause := problem.OutOfReach(r.View, list)
-	if cause == nil || !op.IsStoreStep() {
+	var cause *problem.Error
+	if op.IsStoreStep() {
+		cause = problem.OutOfReach(r.View, list)
+	} else if name := op.ListToCreate(); name != "" {
+		cause = problem.ReservedName(r.View, todo.NFC(name))
+	}
+	if cause == nil {
 		refusal.Detail += problem.RenameHint(r.View, list)
 		return
 	}

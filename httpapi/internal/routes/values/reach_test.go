@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"todod/fsm"
 	"todod/httpapi/api/kv"
 	"todod/httpapi/internal/apitest"
 )
@@ -90,4 +91,19 @@ func TestStoreNamesARenameAndKeepsItsCopy(t *testing.T) {
 	wantRenamed("Put", store.Put(t.Context(), "k", "new"))
 	wantRenamed("Delete", store.Delete(t.Context(), "k"))
 	wantRenamed("DeletePrefix", store.DeletePrefix(t.Context(), "k"))
+}
+
+func TestTokenLearnsOfARenameOnlyIfItReadsTheList(t *testing.T) {
+	p := apitest.NewPeople(t, "ann")
+	p.As("ann", "PUT", apitest.ValueAt("k"), "v").Want(201, "")
+	p.Token("covers", "ann", fsm.Credential{Lists: []string{"app"}})
+	p.Token("other", "ann", fsm.Credential{Lists: []string{"home"}})
+	p.As("ann", "PATCH", "/v1/lists/app", `{"name":"billing"}`).Want(200, "")
+	p.Token("former", "ann", fsm.Credential{Lists: []string{"app"}})
+
+	for _, r := range storeRequests("app") {
+		p.As("covers", r[0], r[1], r[2]).Want(409, "").Contains(`called \"billing\" now`)
+		p.As("other", r[0], r[1], r[2]).Want(403, "").Contains(`"reason":"no_access"`)
+		p.As("former", r[0], r[1], r[2]).Want(403, "").Contains(`"reason":"no_access"`)
+	}
 }
