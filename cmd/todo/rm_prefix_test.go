@@ -127,6 +127,14 @@ func TestRmPrefixAsks(t *testing.T) {
 	}
 }
 
+func TestRmPrefixCountsTrashedToDosApart(t *testing.T) {
+	h := newHousehold(t, "add home Milk --uid p/milk", "put home p/wifi secret")
+	h.want("rm home --prefix p/ --purge", []string{"y"}, 0,
+		"Delete 1 key of home permanently, and move 1 to-do to the trash?",
+		"deleted 1 key of home permanently, and moved 1 to-do to the trash")
+	h.want("trash home", nil, 0, "Milk", "!wifi")
+}
+
 func TestRmPrefixKeepsOpenWork(t *testing.T) {
 	h := newHousehold(t,
 		"put app db/top 1", "list app --values=false",

@@ -105,7 +105,7 @@ func (r *prefixRemoval) confirm(plan prefixPlan) (asked bool, err error) {
 		}
 	}
 	if r.purge {
-		return atTerminal, terminal.ConfirmPurge(r.cmd, false, "Delete "+r.describe(plan)+" permanently?")
+		return atTerminal, terminal.ConfirmPurge(r.cmd, false, r.describePurge(plan, "Delete", "move")+"?")
 	}
 	return atTerminal, terminal.AskToConfirm(r.cmd, r.describe(plan)+" would be removed"+plan.describeEnded()+". Continue?")
 }
@@ -117,6 +117,16 @@ func (r *prefixRemoval) describe(plan prefixPlan) string {
 		text += " with " + cli.Count(plan.Subtasks, "done subtask", "done subtasks")
 	}
 	return text
+}
+
+// describePurge returns a text such as "deleted 2 keys of app permanently, and moved 1 to-do to the trash", with the given verbs.
+func (r *prefixRemoval) describePurge(plan prefixPlan, deleteVerb, moveVerb string) string {
+	if len(plan.Trashed) == 0 {
+		return deleteVerb + " " + r.describe(plan) + " permanently"
+	}
+	values := cli.Count(len(plan.Deleted)-len(plan.Trashed), "key", "keys")
+	toDos := cli.Count(len(plan.Trashed)+plan.Subtasks, "to-do", "to-dos")
+	return fmt.Sprintf("%s %s of %s permanently, and %s %s to the trash", deleteVerb, values, cli.Safe(r.list), moveVerb, toDos)
 }
 
 // record notes the parts of a deletion as one step for 'todo undo'. It returns err, the error of the last part, with advice.
@@ -198,7 +208,7 @@ func (r *prefixRemoval) writeText(w io.Writer, plan prefixPlan) error {
 			fmt.Fprintln(out, cli.Count(plan.Subtasks, "done subtask", "done subtasks"), "would go too")
 		}
 	case r.purge:
-		fmt.Fprintln(out, "deleted", r.describe(plan), "permanently")
+		fmt.Fprintln(out, r.describePurge(plan, "deleted", "moved"))
 	default:
 		fmt.Fprintln(out, "removed", r.describe(plan)+plan.describeEnded())
 	}

@@ -43,6 +43,8 @@ func (r *prefixRemoval) deleteInParts(ctx context.Context, c *api.Client, opt ap
 
 	slices.Sort(plan.Deleted)
 	plan.Deleted = slices.Compact(plan.Deleted) // a dry run names a subtask in its own part, and in that of its parent
+	slices.Sort(plan.Trashed)
+	plan.Trashed = slices.Compact(plan.Trashed)
 	return plan, err
 }
 
