@@ -164,3 +164,40 @@ func TestRenameIsNoMissingKey(t *testing.T) {
 	h.script("list billing --rename app")
 	h.wantOutput("get app k", "v")
 }
+
+func TestNoToDoFreesTheLocksOfARenamedList(t *testing.T) {
+	h := newHousehold(t, "add home Milk", "put app k v")
+	export, _, _ := h.streams("export app --format json")
+	values := filepath.Join(t.TempDir(), "app.json")
+	must(t, os.WriteFile(values, []byte(export), 0o600))
+	table := filepath.Join(t.TempDir(), "plan.csv")
+	must(t, os.WriteFile(table, []byte("title\nBread\n"), 0o600))
+
+	h.script("list app --rename billing")
+	for _, line := range []string{
+		"add -l app hello", "add -l app hello --uid z", "mv home 1 --to app", "mv home 1 --to app --copy", "mv home --filter open --to app",
+		"import app " + table, "import app " + values,
+	} {
+		output, code := h.try(line)
+		if code != 4 || !strings.Contains(output, `is called "billing" now`) || !strings.Contains(output, "todo list NAME --create") {
+			t.Errorf("todo %s exits with %d and %q, want 4, the new name and the way to a new list", line, code, output)
+		}
+	}
+	h.script("list billing --rename app", "list billing --create", "add -l billing hello")
+	h.wantOutput("get app k", "v")
+}
+
+func TestUndoHidesValuesAgain(t *testing.T) {
+	h := newHousehold(t, "add home Milk", "put app k v")
+	for _, line := range []string{"add -l app Todo", "mv home 1 --to app"} {
+		h.script(line, "undo")
+		h.wantOutput("list app -o json", `"values":true`)
+	}
+}
+
+func TestMissingKeyGetsNoFalseAdvice(t *testing.T) {
+	h := newHousehold(t, "put app k v")
+	for _, line := range []string{"rm app key:nope", "done app key:nope", "edit app key:nope --priority 1", "rm app key:nope --purge --yes"} {
+		h.want(line, nil, 3, `the list app has no key "nope"`, "!--filter")
+	}
+}

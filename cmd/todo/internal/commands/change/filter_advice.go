@@ -50,7 +50,7 @@ func asFlags(a *app.App, cmd *cobra.Command, args []string) (words []string, ok 
 	}
 	if !hasFilter && len(args) > 0 {
 		_, filter, _ := synonyms.FilterOf(args[:1])
-		if filter == "" {
+		if filter == "" || app.IsKey(args[0]) { // a filter would not find a missing key either
 			return nil, false
 		}
 		words = []string{"--filter", terminal.ShellWord(filter)}
