@@ -1,9 +1,11 @@
 package show
 
 import (
+	"bufio"
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -55,16 +57,43 @@ func Contents(l api.List) string {
 
 // Keys writes a table of keys with the size, the lifetime and the time of change of each. It shows no value.
 func Keys(w io.Writer, entries []api.Entry, opt Options) error {
-	rows := [][]string{{"KEY", "SIZE", "LIFETIME", "CHANGED"}}
+	keys := []string{"KEY"}
+	rows := [][]string{{"SIZE", "LIFETIME", "CHANGED"}}
 	for _, e := range entries {
 		size := len(e.Notes)
 		if e.Bytes != nil {
 			size = e.Bytes.Size
 		}
 		changed := e.Updated.In(opt.Now.Location()).Format("2006-01-02 15:04:05")
-		rows = append(rows, []string{e.UID, cli.Count(size, "byte", "bytes"), lifetime(e.TTL), changed})
+		keys = append(keys, cli.Safe(e.UID))
+		rows = append(rows, []string{cli.Count(size, "byte", "bytes"), lifetime(e.TTL), changed})
 	}
-	return cli.Table(w, rows)
+	var table strings.Builder
+	_ = cli.Table(&table, rows) // a Builder never fails
+	return writeBesideKeys(w, keys, slices.Collect(strings.Lines(table.String())), opt.Width)
+}
+
+// writeBesideKeys writes each line after its key. A key that leaves no room for it gets a line of its own, because keys that were
+// cut would often look alike.
+func writeBesideKeys(w io.Writer, keys, lines []string, width int) error {
+	const gap = 2
+	room := width - gap - cli.Width(strings.TrimSpace(lines[len(lines)-1]))
+	column := cli.Width(keys[0])
+	for _, key := range keys {
+		if width == 0 || cli.Width(key) <= room {
+			column = max(column, cli.Width(key))
+		}
+	}
+
+	out := bufio.NewWriter(w) // Flush reports failures
+	for i, key := range keys {
+		if cli.Width(key) > column {
+			fmt.Fprintln(out, key)
+			key = ""
+		}
+		fmt.Fprint(out, cli.Pad(key, column+gap), lines[i])
+	}
+	return out.Flush()
 }
 
 // lifetime formats seconds as --ttl takes them, such as 30s, 15m or 1h30m. It gives "-" for 0.
