@@ -57,9 +57,10 @@ type WriteRecorder struct {
 	first string
 }
 
-// ServeHTTP passes a read on, and answers a write with 400.
+// ServeHTTP passes a read or the dry run of a deletion on, and answers a write with 400.
 func (p *WriteRecorder) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if r.Method == http.MethodGet || r.Method == http.MethodHead || p.PassesWrites.Load() {
+	plansDeletion := r.Method == http.MethodDelete && r.URL.Query().Get("dry_run") == "true"
+	if r.Method == http.MethodGet || r.Method == http.MethodHead || plansDeletion || p.PassesWrites.Load() {
 		r.Header["X-Forwarded-For"] = nil // a node without accounts refuses proxies
 		p.Node.ServeHTTP(w, r)
 		return
