@@ -168,7 +168,7 @@ func adviseFirstJoin(t *testing.T) {
 	join := lineWithPrefix(t, m[0].run("todod setup", ""), "sudo todod join ")
 	m[0].drop("tcp dport 7454")
 	for _, way := range []string{"", " --server 127.0.0.1:5454"} {
-		m[1].refuses(join+way, "exit status 5: todod: no node answers at 10.77.0.1:7454: open that port")
+		m[1].refuses(join+way, "exit status 5: ", "todod: no node answers at 10.77.0.1:7454: open that port")
 	}
 	m[0].drop()
 	m[1].run(join, "joined")

@@ -34,10 +34,13 @@ func (m *machine) await(line, says string) {
 	})
 }
 
-func (m *machine) refuses(line, says string) {
+func (m *machine) refuses(line string, says ...string) {
 	m.t.Helper()
-	if out, err := m.try(line); err == nil || !strings.Contains(err.Error(), says) {
-		m.t.Errorf("%s: %v, want %q\n%s", line, err, says, out)
+	out, err := m.try(line)
+	for _, part := range says {
+		if err == nil || !strings.Contains(err.Error(), part) {
+			m.t.Errorf("%s: %v, want %q\n%s", line, err, part, out)
+		}
 	}
 }
 
