@@ -66,12 +66,13 @@ func TestValuesExpire(t *testing.T) {
 			s.writeAsEve(todo.Op{Kind: todo.Move, List: "app", ID: 1, To: "other"})
 			s.wantEndAfter("other", ttl)
 		},
-		"back from the trash": func(s *sim) {
-			s.writeAsEve(todo.Op{Kind: todo.Delete, List: "app", ID: 1}, todo.Op{Kind: todo.Untrash, List: "app", ID: 1})
+		"deleted, and put again": func(s *sim) {
+			s.writeAsEve(todo.Op{Kind: todo.Delete, List: "app", ID: 1}, put("k", ttl))
 			s.wantEndAfter("app", ttl)
 		},
 		"the list is renamed, and its name is used again": func(s *sim) {
-			s.writeAsEve(todo.Op{Kind: todo.PatchList, List: "app", To: "other"}, put("k", 0))
+			s.writeAsEve(todo.Op{Kind: todo.PatchList, List: "app", To: "other"})
+			s.writeAsEve(todo.Op{Kind: todo.AddList, List: "app"}, put("k", 0))
 			s.wantEndAfter("other", left)
 		},
 		"the list is restored": func(s *sim) {

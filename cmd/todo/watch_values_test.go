@@ -118,7 +118,7 @@ func TestValuesAtANodeWithoutTheStream(t *testing.T) {
 	})
 	old.want("get app --prefix db/", nil, 4, "upgrade the nodes")
 	old.want("watch app --values", nil, 4, "upgrade the nodes")
-	old.want("get ap --prefix db/", nil, 3, "!upgrade")
+	h.want("get ap --prefix db/", nil, 3, "!upgrade")
 }
 
 // The node ends the stream and refuses new ones for longer than --timeout, as it does without a majority. That happens twice.

@@ -228,7 +228,7 @@ func TestValueRefusalNamesTheLimit(t *testing.T) {
 	t.Parallel()
 	w := apitest.NewWorld(t)
 	w.Do("PUT", apitest.ValueAt("a"), strings.Repeat("a", 512<<10+1)).
-		Problem(api.CodeInvalid, "not_applied", "value must", "512 KiB", "attach").Omits("notes")
+		Problem(api.CodeInvalid, "not_applied", "value must", "512 KiB", "several keys").Omits("notes")
 	w.Do("PUT", apitest.ValueAt("a"), strings.Repeat("a", web.MaxBody+1)).Problem(api.CodeTooLarge, "not_applied", "512 KiB")
 	w.Do("PUT", apitest.ValueAt("a"), "a", "Content-Encoding: gzip").Problem(api.CodeMediaType, "not_applied", "compressed")
 	w.Do("PUT", apitest.ValueAt(""), "a").Problem(api.CodeInvalid, "not_applied", "key must not be empty")
