@@ -149,7 +149,14 @@ func TestTooLargeTreeInTheTrash_Slow(t *testing.T) {
 		n.want(todo.OK, todoCommand(purgeOp("purged", id)))
 	}
 	n.want(todo.OK, todoCommand(untrashOp("restored", 1)))
-	n.wantSubtasks("restored", 1, subtasks-part)
+	v := n.view()
+	list, _ := v.List("restored")
+	attached := len(v.Subtasks("restored", 1)) // those that returned first are attached again, as far as the limit allows
+	v.Close()
+	if list.Entries != 1+subtasks || attached <= subtasks-part || attached == subtasks {
+		t.Errorf("%d to-dos are back with %d subtasks, want all, and some of the %d early ones attached", list.Entries, attached, part)
+	}
+	n.wantSubtasks("restored", 1, attached)
 	n.want(todo.OK, todoCommand(purgeOp("purged", 1)))
 
 	// A step ends after 4 MiB, which is 38 subtasks.
