@@ -171,6 +171,7 @@ func (g *Group) Start(bootstrap bool) error {
 	g.tasks.Go(g.divergence.watch)
 	g.tasks.Go(g.scrub)
 	g.tasks.Go(g.logWaitForUpgrade)
+	g.tasks.Go(g.raiseLogFormat)
 	return nil
 }
 

@@ -16,6 +16,19 @@ import (
 
 const raisedVersion = "raised the cluster version, so older versions of todod can no longer join"
 
+// wholeVotesSince is the cluster version from which no node can go back to a program that reads only format 1 of the log.
+const wholeVotesSince = 11
+
+// raiseLogFormat raises the format of this node's log once the cluster's version allows it.
+func (g *Group) raiseLogFormat() {
+	for g.replica.ClusterVersion() < wholeVotesSince {
+		if !tick.Wait(g.ctx, tick.Until(upgradeEvery)) {
+			return
+		}
+	}
+	_ = g.logs.RaiseFormat() // the log reports a disk error itself, and the old format still works
+}
+
 // checkVersion refuses a command that some member could not apply, and stamps any other with the cluster's version.
 func (g *Group) checkVersion(c *machine.Command) error {
 	g.replica.Stamp(c)

@@ -2,10 +2,12 @@ package raftlog
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -19,8 +21,8 @@ import (
 // The keys in raft.db.
 var (
 	termKey     = []byte("CurrentTerm")
-	voteTermKey = []byte("LastVoteTerm") // the term of the last vote
-	voteKey     = []byte("LastVoteCand") // the candidate that got it
+	voteTermKey = []byte("LastVoteTerm") // the term of the last vote, in format 1
+	voteKey     = []byte("LastVoteCand") // the candidate that got it; see wholeVoteMark for format 2
 	ownerKey    = []byte("Owner")        // see Claim
 	endKey      = []byte("End")          // where the entries ended at a clean stop; empty while the node runs
 
@@ -33,11 +35,22 @@ var (
 // disk has no effect until the next start detects it.
 type hardState struct {
 	mu              sync.Mutex
-	values          map[string][]byte
-	pendingVoteTerm []byte // the term of a vote whose candidate is not stored yet
+	vote            vote   // the last one
+	pendingVoteTerm uint64 // the term of a vote whose candidate Raft has not passed yet
 
-	storing atomic.Bool // a value is being written
+	storing    atomic.Bool // a value is being written
+	wholeVotes atomic.Bool // the log has format 2
 }
+
+// vote is a node's vote. The zero value is no vote.
+type vote struct {
+	term      uint64
+	candidate string
+}
+
+// wholeVoteMark begins a row of format 2, which holds a vote's term and its candidate. No node ID begins with it. The
+// row has the old key, because older programs report an unknown key as damage before they look at the log's format.
+const wholeVoteMark = 0
 
 // seal appends a checksum to a value. It covers the key too, so that no value is mistaken for another.
 func seal(key, value []byte) []byte {
@@ -58,40 +71,65 @@ func unseal(key, sealed []byte) ([]byte, error) {
 
 // readHardState loads the term and the vote from raft.db into memory, and verifies their checksums.
 func (l *Log) readHardState() error {
-	l.hard.values = map[string][]byte{}
-	for _, key := range [][]byte{termKey, voteTermKey, voteKey} {
-		sealed, err := l.bolt.Get(key)
-		if errors.Is(err, raftboltdb.ErrKeyNotFound) {
-			continue
-		}
-		if err == nil {
-			l.hard.values[string(key)], err = unseal(key, sealed)
-		}
-		if err != nil {
-			return err
-		}
+	term, termErr := l.readRow(termKey)
+	voteTerm, voteTermErr := l.readRow(voteTermKey)
+	candidate, candidateErr := l.readRow(voteKey)
+	if err := cmp.Or(termErr, voteTermErr, candidateErr); err != nil {
+		return err
 	}
-	if term, err := l.GetUint64(termKey); err == nil {
-		l.Term.now.Store(term)
+
+	if len(candidate) > 9 && candidate[0] == wholeVoteMark {
+		voteTerm, candidate = candidate[1:9], candidate[9:]
+	}
+	if voteTerm != nil {
+		l.hard.vote = vote{binary.BigEndian.Uint64(voteTerm), string(candidate)}
+	}
+	if term != nil {
+		l.Term.now.Store(binary.BigEndian.Uint64(term))
 	}
 	return nil
 }
 
-// Set stores a vote durably: first its candidate, then the term that SetUint64 held back.
+// readRow returns the value of a row without its checksum, or nil if there is none.
+func (l *Log) readRow(key []byte) ([]byte, error) {
+	sealed, err := l.bolt.Get(key)
+	if errors.Is(err, raftboltdb.ErrKeyNotFound) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	return unseal(key, sealed)
+}
+
+// Set implements raft.StableStore, which uses it only for a vote. It stores the candidate durably, with the term that
+// SetUint64 held back.
+func (l *Log) Set(_, candidate []byte) error {
+	l.hard.mu.Lock()
+	v := vote{l.hard.pendingVoteTerm, string(candidate)}
+	l.hard.mu.Unlock()
+	if err := l.storeVote(v); err != nil {
+		return err
+	}
+
+	l.hard.mu.Lock()
+	defer l.hard.mu.Unlock()
+	l.hard.vote = v
+	return nil
+}
+
+// storeVote writes a vote as one row, or in format 1 as two.
 //
 // raft-boltdb has no transaction over two keys. A crash between the two writes leaves the new candidate with the term of the
 // last vote. That is harmless: the current term is already higher, so Raft refuses all requests of that term. And the new vote
 // was not sent. See raftguard/vote_half_written.go for the other order.
-func (l *Log) Set(key, value []byte) error {
-	if err := l.store(key, value); err != nil || !bytes.Equal(key, voteKey) {
-		return err
+func (l *Log) storeVote(v vote) error {
+	term := binary.BigEndian.AppendUint64(nil, v.term)
+	if l.hard.wholeVotes.Load() {
+		return l.store(voteKey, slices.Concat([]byte{wholeVoteMark}, term, []byte(v.candidate)))
 	}
-	l.hard.mu.Lock()
-	term := l.hard.pendingVoteTerm
-	l.hard.pendingVoteTerm = nil
-	l.hard.mu.Unlock()
-	if term == nil {
-		return nil
+	if err := l.store(voteKey, []byte(v.candidate)); err != nil {
+		return err
 	}
 	return l.store(voteTermKey, term)
 }
@@ -99,8 +137,7 @@ func (l *Log) Set(key, value []byte) error {
 // syncsPerTransaction is the number of syncs in a transaction of bolt: one for the data, and one for the meta page.
 const syncsPerTransaction = 2
 
-// store writes one value of the hard state with its checksum, in a transaction of its own. It reports the time of one
-// sync, and then updates the copy in memory.
+// store writes one row of the hard state with its checksum, in a transaction of its own. It reports the time of one sync.
 func (l *Log) store(key, value []byte) error {
 	l.hard.storing.Store(true)
 	defer l.hard.storing.Store(false)
@@ -118,10 +155,6 @@ func (l *Log) store(key, value []byte) error {
 		return err
 	}
 	l.opt.Voted(time.Since(began) / syncsPerTransaction)
-
-	l.hard.mu.Lock()
-	l.hard.values[string(key)] = bytes.Clone(value)
-	l.hard.mu.Unlock()
 	l.opt.Step("hard state: stored " + string(key))
 	return nil
 }
@@ -138,22 +171,18 @@ func (l *Log) put(key, value []byte) error {
 // of a vote is only held in memory until Set has stored the candidate. Otherwise a crash in between would pair the new
 // term with the candidate of an earlier vote.
 func (l *Log) SetUint64(key []byte, value uint64) error {
-	b := binary.BigEndian.AppendUint64(nil, value)
 	if bytes.Equal(key, voteTermKey) {
 		l.hard.mu.Lock()
 		defer l.hard.mu.Unlock()
-		l.hard.pendingVoteTerm = b
+		l.hard.pendingVoteTerm = value
 		return nil
-	}
-	if !bytes.Equal(key, termKey) {
-		return l.store(key, b)
 	}
 	if l.Term.Load() == value {
 		return nil // before the lock, because a heartbeat's handler gets here while it holds the lock
 	}
 	l.Term.Lock()
 	defer l.Term.Unlock()
-	if err := l.store(key, b); err != nil {
+	if err := l.store(termKey, binary.BigEndian.AppendUint64(nil, value)); err != nil {
 		return err
 	}
 	l.Term.now.Store(value)
@@ -163,45 +192,52 @@ func (l *Log) SetUint64(key []byte, value uint64) error {
 // Voting reports whether a term or a vote is being stored.
 func (l *Log) Voting() bool { return l.hard.storing.Load() }
 
+// lastVote returns the last vote that Raft has stored.
+func (l *Log) lastVote() vote {
+	l.hard.mu.Lock()
+	defer l.hard.mu.Unlock()
+	return l.hard.vote
+}
+
 // VotedIn reports whether the stored vote has this term.
-func (l *Log) VotedIn(term uint64) bool {
-	voted, err := l.GetUint64(voteTermKey)
-	return err == nil && voted == term
+func (l *Log) VotedIn(term uint64) bool { return l.lastVote().term == term }
+
+// CurrentVote returns the current term, and the candidate that got this node's vote in it, or "".
+func (l *Log) CurrentVote() (term uint64, candidate string) {
+	v := l.lastVote()
+	if term = l.Term.Load(); v.term != term {
+		return term, ""
+	}
+	return term, v.candidate
 }
 
 // SetTerm stores the term of a log that Raft has not used yet.
 func (l *Log) SetTerm(term uint64) error { return l.SetUint64(termKey, term) }
 
-// Get returns the term or the vote, or raftboltdb.ErrKeyNotFound. Raft recognizes a new log by the text of this error.
-func (l *Log) Get(key []byte) ([]byte, error) {
-	l.hard.mu.Lock()
-	defer l.hard.mu.Unlock()
-	value, ok := l.hard.values[string(key)]
-	if !ok {
-		return nil, raftboltdb.ErrKeyNotFound
+// Get returns the candidate of the last vote, or raftboltdb.ErrKeyNotFound.
+func (l *Log) Get([]byte) ([]byte, error) {
+	if v := l.lastVote(); v.candidate != "" {
+		return []byte(v.candidate), nil
 	}
-	return bytes.Clone(value), nil
+	return nil, raftboltdb.ErrKeyNotFound
 }
 
-// GetUint64 is Get for numbers.
+// GetUint64 returns the current term or that of the last vote, or raftboltdb.ErrKeyNotFound. Raft recognizes a new log by
+// the text of this error.
 func (l *Log) GetUint64(key []byte) (uint64, error) {
-	b, err := l.Get(key)
-	if err != nil {
-		return 0, err
+	term := l.Term.Load()
+	if bytes.Equal(key, voteTermKey) {
+		term = l.lastVote().term
 	}
-	return binary.BigEndian.Uint64(b), nil
+	if term == 0 {
+		return 0, raftboltdb.ErrKeyNotFound
+	}
+	return term, nil
 }
 
 // readEnd returns where the entries ended at the last stop, nil if that was a crash.
 func (l *Log) readEnd() (*segment.End, error) {
-	sealed, err := l.bolt.Get(endKey)
-	if errors.Is(err, raftboltdb.ErrKeyNotFound) {
-		return nil, nil
-	}
-	if err != nil {
-		return nil, err
-	}
-	value, err := unseal(endKey, sealed)
+	value, err := l.readRow(endKey)
 	if err != nil || len(value) != 12 { // index (8 bytes) and checksum (4); a crash leaves the value empty
 		return nil, err
 	}

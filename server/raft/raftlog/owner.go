@@ -14,8 +14,11 @@ import (
 	"todod/server/raft/raftlog/segment"
 )
 
-// version is the format of the log. A program refuses logs with a higher one.
-const version = 1
+// The formats of the log. A program refuses a format above its own.
+const (
+	firstVersion = 1 // of a new log, since its cluster may still go back to an older program
+	version      = 2 // a vote is one row; see RaiseFormat
+)
 
 // owner identifies the data folder that a log belongs to. In any other folder its votes would count for the wrong node.
 type owner struct {
@@ -40,7 +43,7 @@ func (l *Log) owner() (o owner, err error) {
 // Claim checks that the log belongs to a data folder and a cluster. If fresh is set, a log without an owner gets this
 // one; only then can it take entries. The error is an *nodeerr.Exit.
 func (l *Log) Claim(folder, clusterID string, fresh bool) error {
-	want := owner{version, folder, clusterID}
+	want := owner{firstVersion, folder, clusterID}
 	got, err := l.owner()
 	switch {
 	case fresh && errors.Is(err, raftboltdb.ErrKeyNotFound):
@@ -51,9 +54,24 @@ func (l *Log) Claim(folder, clusterID string, fresh bool) error {
 		return nodeerr.Exitf(nodeerr.ExitFolderRefused,
 			"the log was written by a newer todod (format %d, this one reads up to %d): run that version",
 			got.Version, version)
-	case got != want:
+	case got.String() != want.String():
 		return foreignExit()
 	}
+	l.hard.wholeVotes.Store(got.Version == version)
+	return nil
+}
+
+// RaiseFormat gives a claimed log the newest format, which older programs refuse.
+func (l *Log) RaiseFormat() error {
+	o, err := l.owner()
+	if err != nil || o.Version == version {
+		return err
+	}
+	o.Version = version
+	if err := l.writeOwner(o, "log: raised the format"); err != nil {
+		return err
+	}
+	l.hard.wholeVotes.Store(true)
 	return nil
 }
 
@@ -70,11 +88,15 @@ func (l *Log) create(o owner) error {
 	if err := l.openSegments(o, segment.Options{Create: true}); err != nil {
 		return Exit(err)
 	}
+	return l.writeOwner(o, "log: claimed")
+}
+
+func (l *Log) writeOwner(o owner, step string) error {
 	b, err := json.Marshal(o)
 	if err != nil {
 		return err
 	}
 	err = l.write("write the owner", func() error { return l.put(ownerKey, b) })
-	l.opt.Step("log: claimed")
+	l.opt.Step(step)
 	return err
 }
