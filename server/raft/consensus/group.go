@@ -339,7 +339,7 @@ func (g *Group) startRaft(bootstrap bool) (err error) {
 	if g.cfg.Simulation.Logs != nil {
 		logStore = g.cfg.Simulation.Logs(logStore)
 	}
-	stableStore := voteReporter{g.logs, g} // the current term and the vote
+	stableStore := voteReporter{g.transport.StableStore(), g} // the current term and the vote
 	snaps := g.logHold.Snapshots(g.replica.Snapshots())
 
 	if bootstrap {

@@ -33,6 +33,8 @@ type Transport struct {
 	closed          chan struct{}
 	once            sync.Once
 	done            sync.WaitGroup
+
+	voteRequest atomic.Pointer[raft.RequestVoteRequest] // see vote_with_term.go
 }
 
 // Config configures a Transport.
@@ -109,7 +111,10 @@ func NewTransport(cfg Config) *Transport {
 func (t *Transport) LogStore() raft.LogStore { return t.store }
 
 // Attach tells the transport which Raft uses it.
-func (t *Transport) Attach(r *raft.Raft) { t.raft.Store(r) }
+func (t *Transport) Attach(r *raft.Raft) {
+	r.RegisterObserver(raft.NewObserver(nil, false, t.noteVoteRequest))
+	t.raft.Store(r)
+}
 
 // receive passes the messages of peers to Raft, until the transport closes or Raft must restart. Each message first
 // goes through the workarounds for its type, which may rewrite it or answer it in Raft's place.

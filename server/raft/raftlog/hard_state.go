@@ -35,7 +35,8 @@ var (
 // disk has no effect until the next start detects it.
 type hardState struct {
 	mu              sync.Mutex
-	vote            vote   // the last one
+	vote            vote   // the last one that Raft has cast
+	withTerm        vote   // stored by SetTermAndVote, and not cast yet
 	pendingVoteTerm uint64 // the term of a vote whose candidate Raft has not passed yet
 
 	storing    atomic.Bool // a value is being written
@@ -84,8 +85,9 @@ func (l *Log) readHardState() error {
 	if voteTerm != nil {
 		l.hard.vote = vote{binary.BigEndian.Uint64(voteTerm), string(candidate)}
 	}
+	l.Term.now.Store(l.hard.vote.term) // a vote raises the term; see SetTermAndVote
 	if term != nil {
-		l.Term.now.Store(binary.BigEndian.Uint64(term))
+		l.Term.now.Store(max(l.hard.vote.term, binary.BigEndian.Uint64(term)))
 	}
 	return nil
 }
@@ -107,9 +109,13 @@ func (l *Log) readRow(key []byte) ([]byte, error) {
 func (l *Log) Set(_, candidate []byte) error {
 	l.hard.mu.Lock()
 	v := vote{l.hard.pendingVoteTerm, string(candidate)}
+	isStored := v == l.hard.withTerm
+	l.hard.withTerm = vote{}
 	l.hard.mu.Unlock()
-	if err := l.storeVote(v); err != nil {
-		return err
+	if !isStored {
+		if err := l.storeVote(v); err != nil {
+			return err
+		}
 	}
 
 	l.hard.mu.Lock()
@@ -186,6 +192,27 @@ func (l *Log) SetUint64(key []byte, value uint64) error {
 		return err
 	}
 	l.Term.now.Store(value)
+	return nil
+}
+
+// SetTermAndVote stores a new term, together with the vote that Raft is about to cast in it. That takes one write, and
+// the vote's own Set takes none. Get reports the vote only after that Set, so Raft still decides. In format 1, it stores
+// only the term.
+func (l *Log) SetTermAndVote(term uint64, candidate []byte) error {
+	if !l.hard.wholeVotes.Load() {
+		return l.SetTerm(term)
+	}
+	l.Term.Lock()
+	defer l.Term.Unlock()
+	v := vote{term, string(candidate)}
+	if err := l.storeVote(v); err != nil {
+		return err
+	}
+	l.Term.now.Store(term)
+
+	l.hard.mu.Lock()
+	defer l.hard.mu.Unlock()
+	l.hard.withTerm = v
 	return nil
 }
 
