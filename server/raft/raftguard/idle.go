@@ -32,6 +32,7 @@ type pace struct {
 	down   atomic.Bool                    // the last heartbeat failed; see down_follower.go
 	beat   chan struct{}                  // holds a token after a heartbeat to a follower that was down
 	early  atomic.Pointer[earlyHeartbeat] // see distant_follower.go
+	vote   atomic.Pointer[earlyVote]      // see vote_ahead.go
 
 	mu          sync.Mutex
 	last        position      // of the last message in the pipeline

@@ -35,6 +35,7 @@ type Transport struct {
 	done            sync.WaitGroup
 
 	voteRequest atomic.Pointer[raft.RequestVoteRequest] // see vote_with_term.go
+	toldToStand atomic.Bool                             // see vote_ahead.go
 }
 
 // Config configures a Transport.
@@ -127,6 +128,7 @@ func (t *Transport) receive() {
 		select {
 		case rpc := <-arrivals:
 			t.noteLeader(rpc)
+			t.noteTimeoutNow(rpc.Command)
 			if t.refuseContradiction(rpc) { // the sender lacks an entry that this node has applied
 				continue
 			}
@@ -212,6 +214,7 @@ var errClosed = errors.New("the transport is closed")
 
 // Deliver gives this node's Raft a message as if it came from the network, and returns the answer.
 func (t *Transport) Deliver(command any) (any, error) {
+	t.noteTimeoutNow(command)
 	reply := make(chan raft.RPCResponse, 1)
 	timeout := time.NewTimer(t.cfg.ElectionTimeout)
 	defer timeout.Stop()

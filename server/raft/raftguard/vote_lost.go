@@ -13,8 +13,8 @@ import (
 //
 // Test: TestFailoverLeaderRestarted_Slow.
 
-// RequestVote implements raft.Transport.
-func (t *Transport) RequestVote(
+// requestVote asks a node for its vote.
+func (t *Transport) requestVote(
 	id raft.ServerID,
 	to raft.ServerAddress,
 	req *raft.RequestVoteRequest,

@@ -37,6 +37,7 @@ func (s stableStore) SetUint64(key []byte, term uint64) error {
 	servers := r.GetConfiguration().Configuration().Servers
 	switch {
 	case r.State() == raft.Candidate && slices.Contains(servers, self): // in all other cases Raft becomes a follower first
+		s.t.askAhead(term, servers)
 		return s.SetTermAndVote(term, []byte(self.Address))
 	case request != nil && request.Term == term && s.t.upToDate(request):
 		return s.SetTermAndVote(term, request.Addr)
