@@ -43,10 +43,18 @@ type aheadLog struct {
 // StoreLogs appends entries. A change of members is never sent ahead, because it takes effect before its commit.
 func (l aheadLog) StoreLogs(entries []*raft.Log) error {
 	g := l.g
-	isOneCommand := len(entries) == 1 && entries[0].Type == raft.LogCommand
-	if isOneCommand && !g.cfg.NoSendAhead && g.leadership.Load() != nil {
+	entry := *entries[0]
+	mayGoAhead := len(entries) == 1 && entry.Type != raft.LogConfiguration && !g.cfg.NoSendAhead
+	switch {
+	case !mayGoAhead || !g.started.Load() || g.raft.State() != raft.Leader:
+	case g.leadership.Load() == nil: // one of the first entries of the term
+		_, previousTerm := g.lastLog()
 		for _, voter := range g.nearVoters() {
-			g.ahead.Send(voter, *entries[0], g.raft.CommitIndex())
+			g.tasks.Go(func() { g.ahead.SendCopy(voter, entry, previousTerm) })
+		}
+	case entry.Type == raft.LogCommand:
+		for _, voter := range g.nearVoters() {
+			g.ahead.Send(voter, entry, g.raft.CommitIndex())
 		}
 	}
 	return l.LogStore.StoreLogs(entries)
