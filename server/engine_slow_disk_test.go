@@ -50,6 +50,7 @@ func TestOneStallKeepsFailoverFast(t *testing.T) {
 					var armed atomic.Bool
 					var raisedTimeout atomic.Int64
 					s.set = func(c *Config) {
+						c.otherMaxVersion = versionOfSplitVotes // which has all of these steps
 						// At each step of n3, record a raised election timeout. Once armed, stall the sync that follows
 						// the step stallAfter.
 						c.step = func(_ context.Context, step string) {

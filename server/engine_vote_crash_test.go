@@ -38,6 +38,7 @@ func TestHalfWrittenVote_Race_Slow(t *testing.T) {
 				path := filepath.Join(dir, datadir.HardStateFile)
 				s.set = func(c *Config) {
 					id := c.ID
+					c.otherMaxVersion = versionOfSplitVotes
 					c.step = func(_ context.Context, step string) {
 						if id == "n3" && step == crashStep && captureNext.CompareAndSwap(true, false) {
 							hardStates <- first(os.ReadFile(path)) // after a failed read, n3 would not start

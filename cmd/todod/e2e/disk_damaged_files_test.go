@@ -182,7 +182,7 @@ func TestE2EDamagedFiles_Slow(t *testing.T) {
 		{"log garbage", garbage("raft.db"), 78, "log is damaged"},
 		{"log a folder", replacedByFolder("raft.db"), 74, "log cannot be opened"},
 		{"log newer", withRow("raft.db", "conf", "Owner", func(b []byte) []byte {
-			return []byte(strings.Replace(string(b), `"version":1`, `"version":2`, 1))
+			return []byte(strings.Replace(string(b), `"version":`, `"version":9`, 1))
 		}), 73, "newer todod"},
 		{"log of another node", copiedFrom(otherMember, "raft.db"), 73, "another data folder"},
 		{"log of another cluster", copiedFrom(otherCluster, "raft.db"), 73, "another data folder"},

@@ -52,9 +52,45 @@ func TestVoteAtEveryCrashPoint(t *testing.T) {
 		}
 	}
 	want := []string{
-		"term 2, vote 0 ", "term 2, vote 0 n2", "term 2, vote 2 n2",
+		"term 2, vote 0 ", "term 2, vote 0 ", "term 2, vote 2 n2",
 		"term 5, vote 2 n2", "term 5, vote 2 n1", "term 5, vote 5 n1",
 	}
+	if !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+// In format 2 a term and its vote take one write. The rows of format 1 stay, and count only while they are the newest.
+func TestWholeVotes(t *testing.T) {
+	dir, path := newLog(t, 3)
+	var images [][]byte
+	l, err := Open(dir, Options{NoSync: true, Step: func(string) {
+		image, err := os.ReadFile(path)
+		mustDo(t, err)
+		images = append(images, image)
+	}})
+	mustDo(t, err)
+	vote := func(term uint64, candidate string) error {
+		return errors.Join(l.SetUint64(voteTermKey, term), l.Set(voteKey, []byte(candidate)))
+	}
+	mustDo(t, l.SetTermAndVote(2, []byte("n2")), vote(2, "n2"), l.RaiseFormat())
+	mustDo(t, l.SetTermAndVote(3, []byte("n1")), vote(3, "n1"))
+	mustDo(t, l.SetTerm(4), vote(4, "n3"))
+	mustDo(t, l.SetTermAndVote(5, []byte("n1")))
+	if l.VotedIn(5) {
+		t.Error("the log reports a vote that Raft has not cast")
+	}
+	mustDo(t, vote(5, "n2"), l.Close())
+
+	var got []string
+	for _, image := range images {
+		mustDo(t, os.WriteFile(path, image, 0o600))
+		l := openLog(t, dir)
+		term, candidate := l.CurrentVote()
+		got = append(got, fmt.Sprint(term, " ", candidate))
+		mustDo(t, l.Close())
+	}
+	want := []string{"2 ", "2 ", "2 n2", "2 n2", "3 n1", "4 ", "4 n3", "5 n1", "5 n2"}
 	if !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
