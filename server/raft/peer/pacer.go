@@ -23,7 +23,7 @@ const (
 	windowMemory = time.Second
 	// A window has windowPieces pieces of minPiece to maxPiece bytes, and at least two.
 	windowPieces       = 8
-	minPiece, maxPiece = 2 << 10, 64 << 10
+	minPiece, maxPiece = 2 << 10, 128 << 10
 	// A window is at most lanWindow plus one round trip at maxRate bytes a second. That much is queued if a fast link turns slow.
 	lanWindow, maxRate = 256 << 10, 64 << 20
 	// probeGap is the time after which even a short piece gets a probe.

@@ -129,7 +129,11 @@ func TestPathsAreWatchedBelowTLS(t *testing.T) {
 			t.Fatalf("%d connections", len(p.conns))
 		}
 		for conn := range p.conns {
-			raw, err := conn.(secureConn).NetConn().(syscall.Conn).SyscallConn()
+			socket := conn.(secureConn).NetConn()
+			if dialed, ok := socket.(*coalescingConn); ok {
+				socket = dialed.Conn
+			}
+			raw, err := socket.(syscall.Conn).SyscallConn()
 			if err != nil {
 				t.Fatal(err)
 			}
