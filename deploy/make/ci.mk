@@ -64,8 +64,9 @@ else
 	$(GOTEST) -parallel $(TABS) $(BROWSER)
 endif
 
+# The core plays two stories of each kind, and the whole target four.
 household: ## three people use the page's queue offline and on journeys, against a real node
-	$(GOTEST) $(HOUSEHOLD)
+	$(if $(filter core,$(TIER)),HOUSEHOLD_STORIES=2) $(GOTEST) $(HOUSEHOLD)
 
 # With more threads, the timers of a synctest bubble can crash the race detector (go.dev/issue/78156). It finds races on one
 # thread too, because it checks the order of accesses. The nodes that tests start use all cores.
