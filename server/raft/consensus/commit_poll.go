@@ -178,7 +178,7 @@ func countWrites(entry *raft.Log) (count int) {
 	if entry.Type != raft.LogCommand {
 		return 0
 	}
-	_, cmds, _ := machine.DecodeLogEntry(entry.Data) // Apply reports an error
+	cmds := machine.LogEntryCommands(entry.Data) // Apply verifies the entry
 	for i := range cmds {
 		if cmds[i].Type != machine.TypeMark {
 			count++
