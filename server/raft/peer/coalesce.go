@@ -12,6 +12,8 @@ const tlsRecord = 16 << 10
 // record, and each of them wakes the peer.
 type coalescingConn struct {
 	net.Conn
+	longWrite sync.Mutex // held during a long write
+
 	mu   sync.Mutex
 	held *[]byte // the records of the current long write; nil without one
 }
@@ -30,13 +32,14 @@ func (c *coalescingConn) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// Write sends the records of b in one system call, if this node has dialed. Like a frame or a message of Raft, b must have
-// the connection to itself.
+// Write sends the records of b in one system call, if this node has dialed.
 func (c secureConn) Write(b []byte) (int, error) {
 	under, ok := c.NetConn().(*coalescingConn)
 	if !ok || len(b) <= tlsRecord {
 		return c.Conn.Write(b)
 	}
+	under.longWrite.Lock()
+	defer under.longWrite.Unlock()
 	records := recordBuffers.Get().(*[]byte)
 	defer recordBuffers.Put(records)
 	*records = (*records)[:0]
