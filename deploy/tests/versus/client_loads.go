@@ -18,7 +18,8 @@ type clientLoad struct {
 	call    func(l *loadedStore, ctx context.Context, r *rand.Rand) error
 	size    int  // bytes of a value
 	keys    int  // that exist before the load
-	aged    bool // the keys have had many puts before
+	aged    bool // the keys have had many small puts before
+	cold    bool // they have had coldPuts small puts, and each run begins without the files in the kernel's cache
 }
 
 var clientLoads = []clientLoad{
@@ -27,15 +28,25 @@ var clientLoads = []clientLoad{
 	{name: "puts of 1 KB", callers: 64, call: (*loadedStore).putOne, size: 1 << 10, keys: 1000},
 	{name: "puts of 4 KB", callers: 64, call: (*loadedStore).putOne, size: 4 << 10, keys: 1000},
 	{name: "puts of 16 KB", callers: 64, call: (*loadedStore).putOne, size: 16 << 10, keys: 1000},
+	{name: "puts of 64 KB", callers: 16, call: (*loadedStore).putOne, size: 64 << 10, keys: 100},
+	{name: "puts of 500 KB", callers: 4, call: (*loadedStore).putOne, size: 500 << 10, keys: 100},
 	{name: "gets of 1 KB", callers: 1, call: (*loadedStore).getOne, size: 1 << 10, keys: 1000},
 	{name: "gets of 1 KB", callers: 64, call: (*loadedStore).getOne, size: 1 << 10, keys: 1000},
 	{name: "batches of 128 new keys", callers: 4, call: (*loadedStore).putNewKeys, size: 100, keys: 1000},
 	{name: "a prefix of 10,000 keys", callers: 1, call: (*loadedStore).getAll, size: 100, keys: 10_000},
 	{name: "aged puts of 100 bytes", callers: 64, call: (*loadedStore).putOne, size: 100, keys: 1000, aged: true},
 	{name: "aged puts to 100,000 keys", callers: 64, call: (*loadedStore).putOne, size: 100, keys: 100_000, aged: true},
+	{name: "cold puts of 1 KB", callers: 64, call: (*loadedStore).putOne, size: 1 << 10, keys: 1000, cold: true},
 }
 
-const keyPrefix = "k/"
+const (
+	keyPrefix  = "k/"
+	smallValue = 100
+	// coldPuts of small values fill todod's recent changes.
+	coldPuts = 600_000
+	// agedBytes of large values are more than todod keeps of old values, so that each further put deletes one.
+	agedBytes = 160 << 20
+)
 
 // loadedStore is a cluster that has the keys of a row, with a client.
 type loadedStore struct {
@@ -106,9 +117,9 @@ func (m match) measureRow(ctx context.Context, row clientLoad, agedPuts int) ([]
 	return results, nil
 }
 
-// measureClient is one run, with the cluster's files in the kernel's cache.
+// measureClient is one run.
 func (m match) measureClient(ctx context.Context, l *loadedStore) (figures, error) {
-	if err := l.warm(); err != nil {
+	if err := l.prepareRun(ctx); err != nil {
 		return figures{}, err
 	}
 	f, err := l.load(ctx, l.row.callers, m.length, func(ctx context.Context, _, _ int, r *rand.Rand) error {
@@ -124,20 +135,53 @@ func (m match) measureClient(ctx context.Context, l *loadedStore) (figures, erro
 
 // prepare stores each key of the row, and then ages the cluster if the row asks for that.
 func (l *loadedStore) prepare(ctx context.Context, agedPuts int) error {
-	const batchBytes = 900_000 // etcd takes 1.5 MiB in a request
-
-	puts := l.row.keys
-	if l.row.aged {
-		puts += agedPuts
+	if err := l.putInTurn(ctx, l.row.keys, l.row.size); err != nil {
+		return err
 	}
-	batchSize := min(50, batchBytes/l.row.size) // it divides the number of keys
-	err := spread(ctx, batchCallers, puts/batchSize, func(_, batch int) error {
-		return l.client.putAll(ctx, keyRange(batch*batchSize%l.row.keys, batchSize), l.newValue)
-	})
-	if err != nil || !l.row.aged {
+
+	var err error
+	switch {
+	case l.row.aged:
+		err = l.putInTurn(ctx, agedPuts, smallValue)
+	case l.row.cold:
+		err = l.putInTurn(ctx, coldPuts, smallValue)
+	case l.row.size >= largeValue:
+		return l.putInTurn(ctx, agedBytes/l.row.size, l.row.size)
+	default:
+		return nil
+	}
+	if err != nil {
 		return err
 	}
 	return l.client.dropHistory(ctx)
+}
+
+// putInTurn puts values of a size to one key of the row after the other.
+func (l *loadedStore) putInTurn(ctx context.Context, puts, size int) error {
+	const batchBytes = 900_000 // etcd takes 1.5 MiB in a request
+
+	batchSize := 50 // it divides the number of keys
+	if batchSize*size > batchBytes {
+		batchSize = 1
+	}
+	return spread(ctx, batchCallers, puts/batchSize, func(_, batch int) error {
+		keys := keyRange(batch*batchSize%l.row.keys, batchSize)
+		return l.client.putAll(ctx, keys, func() string { return randomText(size) })
+	})
+}
+
+// prepareRun decides whether the cluster's files are in the kernel's cache. Under large puts etcd would reach its quota
+// of 2 GiB, so it compacts its history between the runs, where that costs it nothing.
+func (l *loadedStore) prepareRun(ctx context.Context) error {
+	if l.row.cold {
+		return l.evict()
+	}
+	if l.row.size >= largeValue {
+		if err := l.client.dropHistory(ctx); err != nil {
+			return err
+		}
+	}
+	return l.warm()
 }
 
 func keyRange(first, count int) []string {

@@ -210,7 +210,7 @@ var letters = sync.OnceValue(func() string {
 	return string(b)
 })
 
-// randomText returns size letters, at most largeValue.
+// randomText returns size letters, fewer than 1 MiB.
 func randomText(size int) string {
 	at := rand.IntN(len(letters()) - size)
 	return letters()[at : at+size]
