@@ -4,11 +4,13 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/raft"
+	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 
 	"todod/server/datadir"
 	"todod/server/raft/raftlog"
@@ -17,9 +19,6 @@ import (
 // versionOfSplitVotes is the last cluster version at which a vote takes two rows of raft.db.
 const versionOfSplitVotes = 10
 
-// formatRise is the time in which each node of a new cluster raises the format of its log.
-const formatRise = 2 * time.Second
-
 // A failover waits for few syncs in a row, wherever the candidate stands in the configuration.
 func TestFailoverSyncs(t *testing.T) {
 	const syncTime = 400 * time.Millisecond
@@ -27,14 +26,14 @@ func TestFailoverSyncs(t *testing.T) {
 		size    int
 		version uint64 // 0 for the newest
 		syncs   time.Duration
-	}{{3, 0, 5}, {5, 0, 5}, {3, versionOfSplitVotes, 9}} {
+	}{{3, 0, 5}, {5, 0, 5}, {3, versionOfSplitVotes, 15}} {
 		t.Run(fmt.Sprintf("%d nodes, version %d", c.size, c.version), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				s := newSim(t)
 				s.set = func(cfg *Config) { cfg.otherMaxVersion = c.version }
 				s.startCluster(c.size)
 				for _, old := range []string{"n1", "n2", "n3"} {
-					time.Sleep(formatRise)
+					time.Sleep(2 * pingEvery) // the nodes learn their round trips
 					s.makeLeader(old)
 					s.slowDisks(syncTime, s.ids...)
 
@@ -56,7 +55,6 @@ func TestFailoverSyncs(t *testing.T) {
 func TestRefusedCandidateGetsNoStoredVote(t *testing.T) {
 	for behind, want := range []string{"n2", ""} {
 		withCluster(t, 3, func(t *testing.T, s *sim) {
-			time.Sleep(formatRise)
 			s.awaitEqualReplicas()
 			index, term := s.groupOf("n3").lastLog()
 			req := &raft.RequestVoteRequest{
@@ -86,7 +84,6 @@ func TestRefusedCandidateGetsNoStoredVote(t *testing.T) {
 // the cluster goes on with all acknowledged writes.
 func TestCandidateCrashesBeforeItsVote(t *testing.T) {
 	withCluster(t, 3, func(t *testing.T, s *sim) {
-		time.Sleep(formatRise)
 		s.mustAddEntries("n1", 3)
 		s.awaitEqualReplicas()
 		path := filepath.Join(s.dataDir("n2"), "n2", datadir.HardStateFile)
@@ -115,6 +112,56 @@ func TestCandidateCrashesBeforeItsVote(t *testing.T) {
 		s.awaitWrite("n2")
 		s.checkAckedWrites()
 	})
+}
+
+// The followers store a new leader's first entry while the leader does. That does not commit it.
+func TestFirstEntryGoesAheadUncommitted(t *testing.T) {
+	withCluster(t, 3, func(t *testing.T, s *sim) {
+		const syncTime = 100 * time.Millisecond
+		s.slowDisks(syncTime, "n2")
+		s.awaitEqualReplicas()
+		last, _ := s.groupOf("n2").lastLog()
+
+		s.groupOf("n2").startElection("a test")
+		awaitBriefly(func() bool { return s.groupOf("n2").raft().State() == raft.Leader })
+		time.Sleep(syncTime / 2)
+		for id, want := range map[string]uint64{"n1": last + 1, "n2": last, "n3": last + 1} {
+			r := s.groupOf(id).raft()
+			if r.LastIndex() != want || r.CommitIndex() > last {
+				t.Errorf("%s has stored up to %d and committed %d, want %d and at most %d", id, r.LastIndex(), r.CommitIndex(), want, last)
+			}
+		}
+		s.endDelays()
+	})
+}
+
+// Release 0.14.0 reads only format 1 of the log, so a cluster that can still go back to it keeps that format.
+func TestLogFormatFollowsTheCluster(t *testing.T) {
+	for version, want := range map[uint64]string{versionOfSplitVotes: `"version":1`, versionOfSplitVotes + 1: `"version":2`} {
+		synctest.Test(t, func(t *testing.T) {
+			s := newSim(t)
+			s.set = func(cfg *Config) { cfg.otherMaxVersion = version }
+			s.startCluster(2)
+			s.makeLeader("n2")
+			s.awaitEqualReplicas()
+			for _, id := range s.ids {
+				s.crash(id)
+				if owner := s.ownerOnDisk(id); !strings.Contains(owner, want) {
+					t.Errorf("at version %d the log of %s has the owner %s, want %s", version, id, owner, want)
+				}
+			}
+		})
+	}
+}
+
+// ownerOnDisk returns the row of a stopped node's raft.db that names the log's format.
+func (s *sim) ownerOnDisk(id string) string {
+	store, err := raftboltdb.NewBoltStore(filepath.Join(s.dataDir(id), id, datadir.HardStateFile))
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	defer store.Close()
+	return string(first(store.Get([]byte("Owner"))))
 }
 
 // voteOnDisk returns the term of a stopped node, and its vote in that term.

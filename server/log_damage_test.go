@@ -177,6 +177,7 @@ func TestLogOwner(t *testing.T) {
 		{`{"version":1,"folder":"OTHER","group":"G"}`, nodeerr.ExitFolderRefused, "another data folder"},
 		{`{"version":1,"folder":"` + folder + `","group":"OTHER"}`, nodeerr.ExitFolderRefused, "another data folder"},
 		{`{"version":3,"folder":"` + folder + `","group":"G"}`, nodeerr.ExitFolderRefused, "newer todod"},
+		{`{"version":0,"folder":"` + folder + `","group":"G"}`, nodeerr.ExitUnknownEntry, "log is damaged"},
 		{`{"version":`, nodeerr.ExitUnknownEntry, "log is damaged"},
 		{"", nodeerr.ExitUnknownEntry, "log is damaged"},
 	} {

@@ -68,6 +68,9 @@ func (w *world) unlockStartsAndKills() { <-w.lifecycle }
 // hasRemovedOrWipedNode reports whether the story has given up a node permanently. It does that at most once.
 func (w *world) hasRemovedOrWipedNode() bool { return len(w.removed)+len(w.lostFolder) > 0 }
 
+// splitVotes is the line of a story whose cluster stays at a version with format 1 of the log.
+const splitVotes = "split votes"
+
 // newWorld prepares the simulator for a scenario. It keeps the nodes' warnings for later checks, and installs the hooks
 // with which a story crashes a node at a chosen step. It starts no nodes.
 func newWorld(t *testing.T, s *scenario) *world {
@@ -101,6 +104,9 @@ func newWorld(t *testing.T, s *scenario) *world {
 		c.step = func(_ context.Context, step string) { w.step(id, step) }
 		c.delay = w.delayWithTrap(id, c.disk.(*fakeDisk))
 		c.engine = w.watchEngine
+		if slices.Contains(s.lines, splitVotes) {
+			c.otherMaxVersion = versionOfSplitVotes
+		}
 	}
 	return w
 }
@@ -158,6 +164,7 @@ func (w *world) run() {
 			w.startClients(&clients)
 		case "lifetimes": // clients that renew expiring keys
 			w.startHolders(&clients)
+		case splitVotes: // it holds from the start
 		case "newer", "lost " + w.lostHistoryWay(): // these endings are played below, after the other checks
 		default:
 			w.do(strings.Fields(line))

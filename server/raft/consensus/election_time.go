@@ -12,7 +12,7 @@ import (
 // The heartbeat timeout and the lease stay fixed, because heartbeats need no disk.
 
 const (
-	// syncsPerVote is the six syncs in which a node stores a term and a vote, and two to spare.
+	// syncsPerVote is the six syncs in which format 1 of the log stores a term and a vote, and two to spare.
 	syncsPerVote = 8
 	// tripsPerCall is the number of round trips of a call over a new connection.
 	tripsPerCall = 4

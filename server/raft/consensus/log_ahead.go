@@ -34,30 +34,45 @@ func (g *Group) syncsDominate() bool {
 	return near > 0 && near >= len(g.VoterIDs())/2 // a majority, with this node
 }
 
-// aheadLog is Raft's log. A leader sends a new command to the near voters before it stores it.
+// aheadLog is Raft's log. A leader sends a new entry to the near voters before it stores it.
 type aheadLog struct {
 	raft.LogStore
 	g *Group
 }
 
-// StoreLogs appends entries. A change of members is never sent ahead, because it takes effect before its commit.
+// StoreLogs appends entries.
 func (l aheadLog) StoreLogs(entries []*raft.Log) error {
-	g := l.g
-	entry := *entries[0]
-	mayGoAhead := len(entries) == 1 && entry.Type != raft.LogConfiguration && !g.cfg.NoSendAhead
-	switch {
-	case !mayGoAhead || !g.started.Load() || g.raft.State() != raft.Leader:
-	case g.leadership.Load() == nil: // one of the first entries of the term
-		_, previousTerm := g.lastLog()
-		for _, voter := range g.nearVoters() {
-			g.tasks.Go(func() { g.ahead.SendCopy(voter, entry, previousTerm) })
-		}
-	case entry.Type == raft.LogCommand:
-		for _, voter := range g.nearVoters() {
-			g.ahead.Send(voter, entry, g.raft.CommitIndex())
-		}
+	if len(entries) == 1 {
+		l.g.sendAhead(*entries[0])
 	}
 	return l.LogStore.StoreLogs(entries)
+}
+
+// sendAhead sends the near voters an entry that this node is about to store, if it leads. A change of members is never
+// sent ahead, because it takes effect before its commit.
+func (g *Group) sendAhead(entry raft.Log) {
+	leads := g.started.Load() && g.raft.State() == raft.Leader
+	if !leads || g.cfg.NoSendAhead || entry.Type == raft.LogConfiguration {
+		return
+	}
+
+	if g.leadership.Load() != nil {
+		if entry.Type == raft.LogCommand {
+			for _, voter := range g.nearVoters() {
+				g.ahead.Send(voter, entry, g.raft.CommitIndex())
+			}
+		}
+		return
+	}
+
+	// This is one of the first entries of the term, for which Raft has no pipelines yet.
+	previousTerm, err := g.termOf(entry.Index - 1)
+	if err != nil { // with a wrong term, the voters would take this log for a lost history
+		return
+	}
+	for _, voter := range g.nearVoters() {
+		g.tasks.Go(func() { g.ahead.SendCopy(voter, entry, previousTerm) })
+	}
 }
 
 // singleProposals is Raft as the proposer sees it. Raft commits no entry while it syncs the next one. So on a slow disk

@@ -21,12 +21,9 @@ const wholeVotesSince = 11
 
 // raiseLogFormat raises the format of this node's log once the cluster's version allows it.
 func (g *Group) raiseLogFormat() {
-	for g.replica.ClusterVersion() < wholeVotesSince {
-		if !tick.Wait(g.ctx, tick.Until(upgradeEvery)) {
-			return
-		}
+	if g.replica.WaitVersion(g.ctx, wholeVotesSince) == nil {
+		_ = g.logs.RaiseFormat() // the log reports a disk error itself
 	}
-	_ = g.logs.RaiseFormat() // the log reports a disk error itself, and the old format still works
 }
 
 // checkVersion refuses a command that some member could not apply, and stamps any other with the cluster's version.

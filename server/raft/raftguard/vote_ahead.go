@@ -10,10 +10,13 @@ import (
 // requests are therefore sent while the candidate's own write runs. Their answers are kept until Raft asks to send the
 // same requests, which it does only after that write. So the candidate counts no vote before its term is on disk.
 //
-// A candidate that crashes meanwhile has collected votes that nobody counts. It may stand in that term again. A vote is
-// still right then, because a log never loses a committed entry.
+// A candidate that crashes meanwhile has collected votes that nobody counts. server/DESIGN.md says why it may stand in
+// that term again.
 //
-// Tests: TestFailoverSyncs, TestCandidateCrashesBeforeItsVote.
+// In format 1 of the log the candidate's write takes six syncs. Voters with faster disks would give up on it meanwhile, so
+// it sends no early requests.
+//
+// Tests: TestFailoverSyncs, TestCandidateCrashesBeforeItsVote, TestEarlyVoteCountsForItsOwnRequest.
 
 // earlyVote is a request for a vote that was sent before Raft asked for it. resp and err are set once done is closed.
 type earlyVote struct {
@@ -25,8 +28,9 @@ type earlyVote struct {
 
 // askAhead sends the other voters the request that Raft will send once this node has stored its vote in a new term.
 func (t *Transport) askAhead(term uint64, servers []raft.Server) {
+	isTransfer := t.toldToStand.Swap(false)
 	var last raft.Log
-	if t.store.GetLog(t.raft.Load().LastIndex(), &last) != nil {
+	if !t.cfg.Log.HasWholeVotes() || t.store.GetLog(t.raft.Load().LastIndex(), &last) != nil {
 		return
 	}
 	self := []byte(t.LocalAddr())
@@ -36,7 +40,7 @@ func (t *Transport) askAhead(term uint64, servers []raft.Server) {
 		Candidate:          self,
 		LastLogIndex:       last.Index,
 		LastLogTerm:        last.Term,
-		LeadershipTransfer: t.toldToStand.Swap(false),
+		LeadershipTransfer: isTransfer,
 	}
 
 	for _, voter := range servers {
@@ -53,6 +57,7 @@ func (t *Transport) askAhead(term uint64, servers []raft.Server) {
 }
 
 // noteTimeoutNow records that Raft is told to stand. Voters must answer its next request even if they know a leader.
+// If Raft does not obey, the next early request differs from Raft's own, which only costs a round trip.
 func (t *Transport) noteTimeoutNow(command any) {
 	if _, ok := command.(*raft.TimeoutNowRequest); ok {
 		t.toldToStand.Store(true)

@@ -53,6 +53,12 @@ type vote struct {
 // row has the old key, because older programs report an unknown key as damage before they look at the log's format.
 const wholeVoteMark = 0
 
+// wholeVoteHead is the length of the mark and the term in that row.
+const wholeVoteHead = 1 + 8
+
+// errUnknownKey stops a version of Raft that stores more than a term and a vote, before it overwrites either.
+var errUnknownKey = errors.New("the hard state has no such key")
+
 // seal appends a checksum to a value. It covers the key too, so that no value is mistaken for another.
 func seal(key, value []byte) []byte {
 	sealed := append(make([]byte, 0, len(value)+crc32.Size), value...)
@@ -79,8 +85,8 @@ func (l *Log) readHardState() error {
 		return err
 	}
 
-	if len(candidate) > 9 && candidate[0] == wholeVoteMark {
-		voteTerm, candidate = candidate[1:9], candidate[9:]
+	if len(candidate) >= wholeVoteHead && candidate[0] == wholeVoteMark {
+		voteTerm, candidate = candidate[1:wholeVoteHead], candidate[wholeVoteHead:]
 	}
 	if voteTerm != nil {
 		l.hard.vote = vote{binary.BigEndian.Uint64(voteTerm), string(candidate)}
@@ -106,7 +112,11 @@ func (l *Log) readRow(key []byte) ([]byte, error) {
 
 // Set implements raft.StableStore, which uses it only for a vote. It stores the candidate durably, with the term that
 // SetUint64 held back.
-func (l *Log) Set(_, candidate []byte) error {
+func (l *Log) Set(key, candidate []byte) error {
+	if !bytes.Equal(key, voteKey) {
+		return errUnknownKey
+	}
+
 	l.hard.mu.Lock()
 	v := vote{l.hard.pendingVoteTerm, string(candidate)}
 	isStored := v == l.hard.withTerm
@@ -183,6 +193,10 @@ func (l *Log) SetUint64(key []byte, value uint64) error {
 		l.hard.pendingVoteTerm = value
 		return nil
 	}
+	if !bytes.Equal(key, termKey) {
+		return errUnknownKey
+	}
+
 	if l.Term.Load() == value {
 		return nil // before the lock, because a heartbeat's handler gets here while it holds the lock
 	}
@@ -215,6 +229,9 @@ func (l *Log) SetTermAndVote(term uint64, candidate []byte) error {
 	l.hard.withTerm = v
 	return nil
 }
+
+// HasWholeVotes reports whether the log has format 2, in which a term and its vote take one write.
+func (l *Log) HasWholeVotes() bool { return l.hard.wholeVotes.Load() }
 
 // Voting reports whether a term or a vote is being stored.
 func (l *Log) Voting() bool { return l.hard.storing.Load() }

@@ -48,7 +48,7 @@ func (l *Log) Claim(folder, clusterID string, fresh bool) error {
 	switch {
 	case fresh && errors.Is(err, raftboltdb.ErrKeyNotFound):
 		return l.create(want)
-	case err != nil:
+	case err != nil, got.Version < firstVersion:
 		return nodeerr.Exitf(nodeerr.ExitUnknownEntry, "the log is damaged: %s", remedy.ResetAdvice)
 	case got.Version > version:
 		return nodeerr.Exitf(nodeerr.ExitFolderRefused,

@@ -73,7 +73,7 @@ func (r *Remains) check(dir string, want owner, appliedIndex uint64, opt *segmen
 	defer l.bolt.Close() // it was only read
 	if got, err := l.owner(); err == nil && got.Version > version {
 		return nil, l.Claim(want.Folder, want.ClusterID, false) // fails, and names the newer format
-	} else if err != nil || got.String() != want.String() {
+	} else if err != nil || got.Version < firstVersion || got.String() != want.String() {
 		return fmt.Errorf("the owner in raft.db: %w", machine.ErrDamaged), nil
 	}
 
