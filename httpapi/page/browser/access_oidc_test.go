@@ -31,7 +31,7 @@ const (
 func startProvider(t *testing.T, redirect string) (issuer string, stop func()) {
 	t.Helper()
 	dir := t.TempDir()
-	need.NPM(t, dir, "oidc-provider@9.17.0")
+	need.NPM(t, dir, "oidc-provider@9.18.0")
 	script, err := os.ReadFile("testdata/provider.mjs")
 	must(t, err)
 	must(t, os.WriteFile(filepath.Join(dir, "provider.mjs"), script, 0o600))
