@@ -1,13 +1,6 @@
 package api
 
-import (
-	"bytes"
-	"encoding/json/jsontext"
-	"fmt"
-	"strconv"
-	"strings"
-	"unicode/utf8"
-)
+import "fmt"
 
 // ValueEvent is the JSON of an event of GET /v1/lists/{list}/watch: one atomic change of keys, or a part of a load.
 // WatchValues and LoadValues turn such events into a ValueChange.
@@ -84,23 +77,15 @@ func joinParts(id string, parts []valuePart) ValueChange {
 	return change
 }
 
-// decodeValueEvent decodes a ValueEvent. It reads the first pairs by hand, as long as they are text in the form that nodes write.
-// That saves the reflection, which took most of a large load. The library decodes all the rest.
+// decodeValueEvent decodes a ValueEvent.
 func decodeValueEvent(text []byte) (valuePart, error) {
 	var part valuePart
-	for _, head := range []string{`{"put":[`, `{"reset":true,"put":[`} {
-		if pairs, ok := bytes.CutPrefix(text, []byte(head)); ok && utf8.Valid(text) {
-			part.put, pairs = cutPairs(pairs)
-			text = append([]byte(head), pairs...)
-			break
-		}
-	}
-
 	var event ValueEvent
 	if err := unmarshal(text, &event); err != nil {
 		return part, err
 	}
 	part.reset, part.more, part.deleted = event.Reset, event.More, event.Deleted
+	part.put = make([]Value, 0, len(event.Put))
 	for _, pair := range event.Put {
 		value := Value{Key: pair.Key, Value: string(pair.Base64), ETag: pair.ETag, TTL: pair.TTL}
 		if pair.Value != nil {
@@ -109,85 +94,4 @@ func decodeValueEvent(text []byte) (valuePart, error) {
 		part.put = append(part.put, value)
 	}
 	return part, nil
-}
-
-// cutPairs reads pairs such as {"key":"a","value":"b","etag":"7.4","ttl":9} with their commas, and returns what follows them.
-func cutPairs(text []byte) (values []Value, rest []byte) {
-	values = make([]Value, 0, bytes.Count(text, []byte(`{"key":`)))
-	for {
-		in := pairScanner{rest: text, ok: true}
-		key := in.text(`{"key":`)
-		value := in.text(`,"value":`)
-		etag := in.text(`,"etag":`)
-		ttl := in.ttl()
-		if !in.ok || !in.skip("}") {
-			return values, text
-		}
-		in.skip(",")
-		text = in.rest
-
-		values = append(values, newValue(key, value, etag, ttl))
-	}
-}
-
-// newValue copies its three texts in one allocation.
-func newValue(key, value, etag []byte, ttl uint64) Value {
-	var joined strings.Builder
-	joined.Grow(len(key) + len(value) + len(etag))
-	joined.Write(key)
-	joined.Write(value)
-	joined.Write(etag)
-
-	all := joined.String()
-	valueEnd := len(key) + len(value)
-	return Value{Key: all[:len(key)], Value: all[len(key):valueEnd], ETag: all[valueEnd:], TTL: ttl}
-}
-
-// pairScanner reads the fields of one pair. ok turns false at anything unexpected.
-type pairScanner struct {
-	rest []byte
-	ok   bool
-}
-
-// skip passes a prefix, and reports whether it was there.
-func (s *pairScanner) skip(prefix string) (found bool) {
-	s.rest, found = bytes.CutPrefix(s.rest, []byte(prefix))
-	return found
-}
-
-// text reads a field whose value is a string.
-func (s *pairScanner) text(field string) []byte {
-	s.ok = s.ok && s.skip(field)
-	quoted := s.rest
-	s.ok = s.ok && s.skip(`"`)
-	end := bytes.IndexByte(s.rest, '"')
-	if !s.ok || end < 0 {
-		s.ok = false
-		return nil
-	}
-	if plain := s.rest[:end]; bytes.IndexByte(plain, '\\') < 0 {
-		s.rest = s.rest[end+1:]
-		return plain
-	}
-
-	for end = 0; end < len(s.rest) && s.rest[end] != '"'; end++ {
-		if s.rest[end] == '\\' {
-			end++
-		}
-	}
-	length := min(end+len(`""`), len(quoted))
-	text, err := jsontext.AppendUnquote(make([]byte, 0, length), quoted[:length])
-	s.rest, s.ok = quoted[length:], err == nil
-	return text
-}
-
-// ttl reads the optional field ttl, which is the last.
-func (s *pairScanner) ttl() uint64 {
-	if !s.skip(`,"ttl":`) {
-		return 0
-	}
-	end := max(0, bytes.IndexByte(s.rest, '}'))
-	ttl, err := strconv.ParseUint(string(s.rest[:end]), 10, 64)
-	s.rest, s.ok = s.rest[end:], s.ok && err == nil
-	return ttl
 }

@@ -1,7 +1,6 @@
 package api
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -126,41 +125,6 @@ func TestWatchLeavesASilentNodeWithinSixSeconds(t *testing.T) {
 				t.Errorf("got %+v, %v at %v after the freeze, want the change 7.5 within 6 s", change, err, time.Since(frozenAt))
 			}
 			break
-		}
-	})
-}
-
-// Whatever encoding/json accepts as an event with distinct fields, the client reads alike.
-func FuzzDecodeValueEvent(f *testing.F) {
-	f.Add("a", "1", uint64(0), true)
-	f.Add(`"},{"key":"`, "{\"a\":\"\\\"}\n\u2028é\\", uint64(30), false)
-	f.Add("k", "\xff\x00", uint64(1<<63), true)
-	f.Fuzz(func(t *testing.T, key, value string, ttl uint64, reset bool) {
-		text := Pair{Key: key, Value: &value, ETag: "7.1", TTL: ttl}
-		binary := Pair{Key: key, Base64: []byte(value), ETag: "7.2"}
-		for _, pairs := range [][]Pair{nil, {text}, {text, text}, {text, binary, text}} {
-			data, _ := json.Marshal(ValueEvent{Reset: reset, Put: pairs, Deleted: []string{key}, More: !reset})
-			var want ValueEvent
-			_ = json.Unmarshal(data, &want)
-
-			got, err := decodeValueEvent(data)
-			if err != nil || got.reset != want.Reset || got.more != want.More || got.deleted[0] != want.Deleted[0] || len(got.put) != len(pairs) {
-				t.Fatalf("%s gave %+v, %v", data, got, err)
-			}
-			for i, p := range want.Put {
-				wantValue := Value{Key: p.Key, Value: string(p.Base64), ETag: p.ETag, TTL: p.TTL}
-				if p.Value != nil {
-					wantValue.Value = *p.Value
-				}
-				if got.put[i] != wantValue {
-					t.Errorf("pair %d of %s is %+v, want %+v", i, data, got.put[i], wantValue)
-				}
-			}
-			for cutAt := 1; cutAt < min(len(data), 200); cutAt++ {
-				if _, err := decodeValueEvent(data[:cutAt]); err == nil {
-					t.Errorf("the unfinished event %s was accepted", data[:cutAt])
-				}
-			}
 		}
 	})
 }
