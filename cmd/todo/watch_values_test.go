@@ -107,20 +107,6 @@ func TestGetPrefixPrintsOneState(t *testing.T) {
 	}
 }
 
-func TestValuesAtANodeWithoutTheStream(t *testing.T) {
-	h := newHousehold(t, "put app db/host 1")
-	old := h.through(func(w http.ResponseWriter, r *http.Request, node http.Handler) {
-		if strings.HasSuffix(r.URL.Path, "/watch") { // as 0.13.0 answers
-			refuse(w, http.StatusNotFound, api.CodeNotFound, "there is nothing under this path: see /docs")
-			return
-		}
-		node.ServeHTTP(w, r)
-	})
-	old.want("get app --prefix db/", nil, 4, "upgrade the nodes")
-	old.want("watch app --values", nil, 4, "upgrade the nodes")
-	h.want("get ap --prefix db/", nil, 3, "!upgrade")
-}
-
 // The node ends the stream and refuses new ones for longer than --timeout, as it does without a majority. That happens twice.
 func TestWatchValuesOutlastsAnOutage(t *testing.T) {
 	h := newHousehold(t, "put app k 0")

@@ -2,13 +2,11 @@ package api
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"iter"
 	"net/http"
 	"net/url"
-	"strings"
 )
 
 // ValueChange is one atomic change of keys or, with Reset, all selected keys as they were at one moment.
@@ -43,11 +41,10 @@ type WatchedValues struct {
 // If a node fails, is silent for five seconds or is cut off for about 15, WatchValues continues at the next one.
 // It ends with ctx or with an error.
 // CodeForbidden means that the caller may not read the list, and CodeConflict that it was renamed.
-// CodeVersion means that all nodes are older than release 0.14.0.
 // CodeUnreachable and similar codes mean that no node answered within the client's patience.
 func (c *Client) WatchValues(ctx context.Context, list string, which WatchedValues) iter.Seq2[ValueChange, error] {
 	return func(yield func(ValueChange, error) bool) {
-		sub := c.valueSubscription(list, which)
+		sub := valueSubscription(list, which)
 		sub.since = which.Since
 		if err := checkPath(sub.path); err != nil {
 			yield(ValueChange{}, err)
@@ -71,7 +68,7 @@ func (c *Client) WatchValues(ctx context.Context, list string, which WatchedValu
 // LoadValues returns the selected keys of a list with their values, as they were at one moment. The result has Reset.
 // It fails as WatchValues does, and with an error if ctx ends. The client's patience does not end a load that makes progress.
 func (c *Client) LoadValues(ctx context.Context, list string, which WatchedValues) (ValueChange, error) {
-	sub := c.valueSubscription(list, which)
+	sub := valueSubscription(list, which)
 	sub.query.Set("follow", "false")
 	sub.ends = true
 
@@ -109,32 +106,11 @@ func (c *Client) loadAt(ctx context.Context, node string, sub subscription) (Val
 	return all, nil
 }
 
-// valueSubscription returns the stream of the selected values. It serves one call.
-func (c *Client) valueSubscription(list string, which WatchedValues) subscription {
+// valueSubscription returns the stream of the selected values.
+func valueSubscription(list string, which WatchedValues) subscription {
 	query := url.Values{}
 	setNonEmpty(query, "prefix", which.Prefix)
 	setNonEmpty(query, "key", which.Key)
 	setNonEmpty(query, "consistency", which.Consistency)
-	return subscription{path: listPath(list) + "/watch", query: query, clusterWideIDs: true, explain: c.explainOldNodes()}
-}
-
-// explainOldNodes returns a function that turns the 404 of a node without the route into CodeVersion. During an upgrade another
-// node may have the route, so the error is final only when all nodes have given it.
-func (c *Client) explainOldNodes() func(*Error) *Error {
-	isOld := map[string]bool{}
-	return func(refusal *Error) *Error {
-		isOld[refusal.Addr] = errors.Is(refusal, CodeNotFound) && strings.HasPrefix(refusal.Detail, "there is nothing under this path")
-		if !isOld[refusal.Addr] {
-			return refusal
-		}
-
-		status := Statuses[CodeVersion]
-		for _, node := range c.nodes {
-			if !isOld[node] {
-				status = http.StatusServiceUnavailable
-			}
-		}
-		return &Error{Addr: refusal.Addr, Status: status, Code: string(CodeVersion), Outcome: NotApplied,
-			Detail: "the node at " + refusal.Addr + " is too old to load or watch values: upgrade the nodes to 0.14.0 or later first"}
-	}
+	return subscription{path: listPath(list) + "/watch", query: query, clusterWideIDs: true}
 }

@@ -1,8 +1,6 @@
 package api
 
 import (
-	"errors"
-	"fmt"
 	"io"
 	"net/http"
 	"reflect"
@@ -24,17 +22,6 @@ var wholeLoad = ValueChange{ID: "7.4", Reset: true, Put: map[string]Value{
 
 func end(*http.Request) {}
 
-func notFound(detail string) http.HandlerFunc {
-	return func(w http.ResponseWriter, _ *http.Request) {
-		w.Header().Set("Content-Type", "application/problem+json")
-		w.WriteHeader(http.StatusNotFound)
-		fmt.Fprintf(w, `{"status":404,"code":"not_found","detail":%q}`, detail)
-	}
-}
-
-// oldNode answers as release 0.13.0 does.
-var oldNode = notFound("there is nothing under this path: values are at /v1/lists/{list}/values/{key}")
-
 // loadBothWays returns the results of LoadValues and of the first step of WatchValues, each with a new client.
 func loadBothWays(t *testing.T, addrs ...string) (loads [2]ValueChange, errs [2]error) {
 	loads[0], errs[0] = client(t, Options{}, addrs...).LoadValues(t.Context(), "app", WatchedValues{})
@@ -47,28 +34,12 @@ func loadBothWays(t *testing.T, addrs ...string) (loads [2]ValueChange, errs [2]
 func TestLoadStartsAgainAtTheNextNode(t *testing.T) {
 	g := newFakeGroup()
 	const otherPart = "id: 0\n" + `data: {"reset":true,"put":[{"key":"gone","value":"","etag":"7.1"}],"more":true}` + "\n\n"
-	for name, first := range map[string]http.HandlerFunc{"cut off": g.stream(otherPart, cut), "ended": g.stream(otherPart, end), "old": oldNode} {
+	for name, first := range map[string]http.HandlerFunc{"cut off": g.stream(otherPart, cut), "ended": g.stream(otherPart, end)} {
 		loads, errs := loadBothWays(t, g.serve(t, first), g.serve(t, g.stream(firstPart+lastPart, end)))
 		for i := range loads {
 			if errs[i] != nil || !reflect.DeepEqual(loads[i], wholeLoad) {
 				t.Errorf("after a node that was %s, got %+v, %v, want %+v", name, loads[i], errs[i], wholeLoad)
 			}
-		}
-	}
-}
-
-func TestOldNodesAreNoMissingList(t *testing.T) {
-	g := newFakeGroup()
-	_, errs := loadBothWays(t, g.serve(t, oldNode), g.serve(t, oldNode))
-	for _, err := range errs {
-		if !errors.Is(err, CodeVersion) || AsError(err).Retryable() || !strings.Contains(err.Error(), "upgrade the nodes") {
-			t.Errorf("old nodes gave %v, want a final CodeVersion that says to upgrade", err)
-		}
-	}
-	_, errs = loadBothWays(t, g.serve(t, notFound("there is no such list")))
-	for _, err := range errs {
-		if !errors.Is(err, CodeNotFound) {
-			t.Errorf("a list that may not be read gave %v, want CodeNotFound", err)
 		}
 	}
 }
