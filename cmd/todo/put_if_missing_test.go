@@ -2,6 +2,7 @@ package main
 
 import (
 	"net/http"
+	"strings"
 	"testing"
 
 	"todod/httpapi/api"
@@ -39,5 +40,24 @@ func TestPutThatAnotherProgramAnswers(t *testing.T) {
 	})
 	if output, code := site.try("put app db/host new"); code != 1 {
 		t.Errorf("the put exits with %d and prints %q, want 1", code, output)
+	}
+}
+
+// The exit code 4 tells a script that another has the lock or the key. A refusal without a problem document cannot say that.
+func TestConflictThatAnotherProgramAnswers(t *testing.T) {
+	h := newHousehold(t)
+	for _, status := range []int{http.StatusConflict, http.StatusPreconditionFailed} {
+		proxy := h.through(func(w http.ResponseWriter, r *http.Request, node http.Handler) {
+			if r.Method != http.MethodGet {
+				http.Error(w, "blocked by a rule", status)
+				return
+			}
+			node.ServeHTTP(w, r)
+		})
+		for _, line := range []string{"lock app job --wait 0 -- go version", "put app job 1 --if-match 1.1"} {
+			if output, code := proxy.try(line); code != 1 || !strings.Contains(output, "blocked by a rule") {
+				t.Errorf("after a bare %d, todo %s exits with %d and prints %q, want 1 and the proxy's text", status, line, code, output)
+			}
+		}
 	}
 }
