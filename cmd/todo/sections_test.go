@@ -23,3 +23,14 @@ func TestSectionsAtTerminal(t *testing.T) {
 		}
 	}
 }
+
+func TestSectionsAddCreatesNoListSilently(t *testing.T) {
+	h := newHousehold(t, "add shop Milk")
+	h.want("sections add shpo Dairy", []string{"n"}, 1, "There is no list shpo yet.")
+	h.want("sections shpo", nil, 3)
+	h.want("sections add shop Dairy", nil, 0, "!created")
+
+	h.want("sections add market Fish", []string{"y"}, 0, "created the list market", "Fish")
+	h.want("sections add garden Beds --yes", nil, 0, "created the list garden")
+	h.wantOutput("sections add shed Tools", "created the list shed")
+}
