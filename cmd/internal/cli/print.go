@@ -14,11 +14,20 @@ import (
 
 // PrintJSON writes v on one line. Control and invisible characters stay escaped.
 func PrintJSON(w io.Writer, v any) error {
+	line, err := JSONLine(v)
+	if err == nil {
+		_, err = io.WriteString(w, line+"\n")
+	}
+	return err
+}
+
+// JSONLine returns the line of PrintJSON without its line feed.
+func JSONLine(v any) (string, error) {
 	var b bytes.Buffer
 	enc := json.NewEncoder(&b)
 	enc.SetEscapeHTML(false)
 	if err := enc.Encode(v); err != nil {
-		return err
+		return "", err
 	}
 	line := escapeUnsafe(strings.TrimSuffix(b.String(), "\n"), func(r rune) string {
 		if r > 0xffff { // JSON needs a surrogate pair
@@ -27,8 +36,7 @@ func PrintJSON(w io.Writer, v any) error {
 		}
 		return fmt.Sprintf(`\u%04x`, r)
 	})
-	_, err := io.WriteString(w, line+"\n")
-	return err
+	return line, nil
 }
 
 // Terminal reports whether f, a reader or a writer, is a terminal.
