@@ -222,3 +222,30 @@ func TestImportNamesOtherFormsOfValues(t *testing.T) {
 	h.wantOutput("import home "+fileWith(t, `[{"key":"gh-1","value":"Milk"}]`)+" --map value=title", "added 1")
 	h.wantOutput("import home "+fileWith(t, `[{"key":"gh-2","value":"3","title":"Bread"}]`), "added 1")
 }
+
+// The file is read in pieces, so its faults may lie far from its beginning, and a character may lie in two pieces.
+func TestImportChecksALongFileToItsEnd(t *testing.T) {
+	h := newHousehold(t)
+	long := strings.Repeat("ä€😀", 30_000)
+	head := "{\"values\":[\n" + `{"key":"a","value":"` + long + `"}` + "\n"
+	for tail, want := range map[string]string{
+		",{\"key\":\"b\",\"value\":\"\xe4\"}]}": "line 3: the text is not valid UTF-8",
+
+		``:                   "not valid JSON",
+		`]`:                  "not valid JSON",
+		`,]}`:                "not valid JSON",
+		`]}{"values":[]}`:    "not valid JSON",
+		`]}]`:                "not valid JSON",
+		`],"next":"cursor"}`: "one page of several",
+		`],"next":7}`:        `"next" is not as it was saved`,
+		`],"values":{}}`:     `"values" must be an array`,
+	} {
+		if output, code := h.try("import app " + fileWith(t, head+tail)); code != 2 || !strings.Contains(output, want) {
+			t.Errorf("the end %q gives the exit code %d and %.200q, want 2 and %q", tail, code, output, want)
+		}
+	}
+	h.want("get app a", nil, 3)
+
+	h.script("import app " + fileWith(t, head+"]}"))
+	h.wantValue("a", long)
+}

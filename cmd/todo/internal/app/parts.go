@@ -15,20 +15,22 @@ import (
 // maxBatchBody limits the JSON of one batch, in bytes. The largest value fits, and a node takes 1 MiB.
 const maxBatchBody = 900 << 10
 
-// SendInParts sends commands in as few batches as fit, so that a watcher gets a few commands as one change. It returns
-// the revs of the parts that changed something, also after a failure. The idempotency key of whole may be "".
-func SendInParts(ctx context.Context, c *api.Client, commands []api.Command, whole api.WriteOptions) ([]uint64, error) {
+// SendInParts sends a command for each item in as few batches as fit, so that a watcher gets a few commands as one change.
+// It returns the revs of the parts that changed something, also after a failure. The idempotency key of whole may be "".
+func SendInParts[Item any](
+	ctx context.Context, c *api.Client, items []Item, commandOf func(Item) api.Command, whole api.WriteOptions,
+) ([]uint64, error) {
 	var revs []uint64
-	for count := fittingCommands(commands); len(commands) > 0; {
+	for commands := nextBatch(items, commandOf); len(commands) > 0; {
 		opt := whole
 		if whole.Key != "" { // each batch needs its own
-			opt.Key = fmt.Sprintf("%x-%d-%d", sha256.Sum256([]byte(whole.Key)), len(commands), count)
+			opt.Key = fmt.Sprintf("%x-%d-%d", sha256.Sum256([]byte(whole.Key)), len(items), len(commands))
 		}
 
-		_, meta, err := c.Batch(ctx, api.Batch{Commands: commands[:count]}, opt)
+		_, meta, err := c.Batch(ctx, api.Batch{Commands: commands}, opt)
 		refusal := api.AsError(err)
-		if refusal != nil && refusal.Reason == "too_many" && count > 1 { // old values and subtasks count too
-			count /= 2
+		if refusal != nil && refusal.Reason == "too_many" && len(commands) > 1 { // old values and subtasks count too
+			commands = commands[:len(commands)/2]
 			continue
 		}
 		if err != nil && !errors.Is(err, api.CodeAnswerLost) { // a lost answer is that of a success
@@ -38,23 +40,26 @@ func SendInParts(ctx context.Context, c *api.Client, commands []api.Command, who
 		if meta.Rev != 0 {
 			revs = append(revs, meta.Rev)
 		}
-		commands = commands[count:]
-		count = fittingCommands(commands)
+		items = items[len(commands):]
+		commands = nextBatch(items, commandOf)
 	}
 	return revs, nil
 }
 
-// fittingCommands returns how many of the first commands fit into one batch.
-func fittingCommands(commands []api.Command) int {
+// nextBatch returns the commands of as many of the first items as fit into one batch.
+func nextBatch[Item any](items []Item, commandOf func(Item) api.Command) []api.Command {
+	var commands []api.Command
 	size := 0
-	for i, command := range commands {
+	for _, item := range items[:min(len(items), todo.MaxBatch)] {
+		command := commandOf(item)
 		encoded, _ := json.Marshal(command) // it has only strings and numbers
 		size += len(encoded) + len(",")
-		if i == todo.MaxBatch || i > 0 && size > maxBatchBody {
-			return i
+		if len(commands) > 0 && size > maxBatchBody {
+			break
 		}
+		commands = append(commands, command)
 	}
-	return len(commands)
+	return commands
 }
 
 // PartlyDone returns the error of a command whose earlier parts were applied. It keeps the exit code of err, but not its

@@ -1,12 +1,10 @@
 package transfer
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"io"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -84,19 +82,19 @@ For a flat JSON object, first run: jq '{values: map_values(tostring) | to_entrie
 		if strings.EqualFold(filepath.Ext(file), ".csv") { // by content alone, a table of one column can look like a checklist
 			f.MediaType = "text/csv"
 		}
-		content, err := openImport(cmd, file)
+		in, err := openImport(cmd, file)
 		if err != nil {
 			return err
 		}
-		if f, ok := content.(io.Closer); ok {
-			defer f.Close()
-		}
-		form, err := formOfValues(content, f.charset)
-		if err != nil {
-			return err
-		}
+		defer in.close()
+		form := formOfValues(in, f.charset)
 		if f.asksForValues(form) {
-			return importValues(ctx, a, c, cmd, args, form, content, &f)
+			return importValues(ctx, a, c, cmd, args, form, in, &f)
+		}
+
+		content, err := in.seekable()
+		if err != nil {
+			return err
 		}
 		if f.format == "" && len(f.Map) == 0 { // --map says that the file is a table
 			if f.format, err = f.detectFormat(cmd, content); err != nil {
@@ -255,22 +253,4 @@ func (f *importFlags) detectFormat(cmd *cobra.Command, from io.ReadSeeker) (stri
 		question += "Check boxes stay in the title too; --format markdown reads their ticks.\n"
 	}
 	return format.Todo, terminal.Confirm(cmd, f.yes, question+"Import each line as a to-do?")
-}
-
-// openImport opens a file or standard input. A pipe is read into memory, because the import may have to be sent again.
-func openImport(cmd *cobra.Command, file string) (io.ReadSeeker, error) {
-	in := cli.Input(cmd)
-	if file != "-" {
-		f, err := os.Open(file)
-		if err != nil {
-			return nil, err
-		}
-		if info, err := f.Stat(); err != nil || info.Mode().IsRegular() {
-			return f, err
-		}
-		defer f.Close()
-		in = cli.Interruptible(cmd, f)
-	}
-	all, err := io.ReadAll(in)
-	return bytes.NewReader(all), err
 }

@@ -5,7 +5,6 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
-	"io"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -21,9 +20,12 @@ import (
 // importValues puts the values of a file. It checks the whole file before the first put.
 func importValues(
 	ctx context.Context, a *app.App, c *api.Client, cmd *cobra.Command,
-	args []string, form *valuesForm, content io.Reader, flags *importFlags,
+	args []string, form *valuesForm, in *input, flags *importFlags,
 ) error {
-	saved, err := readValues(cmd, form, content, flags)
+	restore := app.CollectOften()
+	defer restore()
+
+	saved, err := readValues(cmd, form, in, flags)
 	if err != nil {
 		return err
 	}
@@ -35,20 +37,20 @@ func importValues(
 			return err
 		}
 	}
-	stored, err := storedEntries(ctx, c, list, saved.values)
-	if err != nil {
+	if err := compareWithList(ctx, c, list, saved.values); err != nil {
 		return err
 	}
 	report := api.ImportReport{
 		List: list, Format: format.JSON, Program: form.program, DryRun: flags.DryRun,
 		Remarks: saved.remarks, Lines: []api.ImportLine{},
 	}
-	writes := planWrites(saved.values, stored, flags.Key != "", &report)
+	writes := planWrites(saved.values, flags.Key != "", &report)
 	if flags.DryRun {
 		return printReport(a, cmd, report, false)
 	}
 
-	revs, err := app.SendInParts(ctx, c, writes, api.WriteOptions{Key: flags.Key})
+	commandOf := func(v savedValue) api.Command { return writeOf(list, v) }
+	revs, err := app.SendInParts(ctx, c, writes, commandOf, api.WriteOptions{Key: flags.Key})
 	if len(revs) > 0 {
 		report.Revs = revs
 		report.Rev = revs[len(revs)-1]
@@ -65,19 +67,22 @@ func importValues(
 }
 
 // readValues reads a file of values. It names all keys that cannot be put, and then fails.
-func readValues(cmd *cobra.Command, form *valuesForm, content io.Reader, flags *importFlags) (saved savedValues, err error) {
+func readValues(cmd *cobra.Command, form *valuesForm, in *input, flags *importFlags) (saved savedValues, err error) {
+	content, err := in.whole()
+	if err != nil {
+		return saved, err
+	}
 	if form.refusal != "" {
 		return saved, cli.UsageError("%s", form.refusal)
 	}
 	if flags.all || len(flags.Map) > 0 {
 		return saved, cli.UsageError("the file has keys and values: write 'todo import LIST FILE', without --all and --map")
 	}
-	text, err := format.ReadText(content, flags.charset)
-	if err == nil {
-		saved, err = form.read(text)
-	}
 
+	saved, err = readFile(form, format.NewCheckedReader(content, flags.charset))
 	switch {
+	case errors.Is(err, context.Canceled): // a signal has ended the input
+		return saved, err
 	case err != nil:
 		return saved, cli.UsageError("%w", err)
 	case len(saved.problems) > 0:
@@ -93,36 +98,33 @@ func readValues(cmd *cobra.Command, form *valuesForm, content io.Reader, flags *
 	return saved, nil
 }
 
-// planWrites returns the commands that store the values, and counts in report what they will do. It skips a key that has
-// a lifetime in the file or in the list, because a put would make a lock or a heartbeat permanent.
+// planWrites returns the values to store, in the memory of values, and counts in report what they will do. It skips a key
+// that has a lifetime in the file or in the list, because a put would make a lock or a heartbeat permanent.
 //
-// With isRepeatable, an equal value gets its command too. That changes nothing, and a repeated import then sends the same batches.
-func planWrites(values []savedValue, stored map[string]api.Entry, isRepeatable bool, report *api.ImportReport) []api.Command {
-	var writes []api.Command
+// With isRepeatable, an equal value is stored too. That changes nothing, and a repeated import then sends the same batches.
+func planWrites(values []savedValue, isRepeatable bool, report *api.ImportReport) []savedValue {
+	writes := values[:0]
 	for _, v := range values {
-		old, exists := stored[v.key]
-		if v.expires || old.TTL != 0 {
+		if v.expires {
 			report.Skipped++
 			continue
 		}
 
-		isToDo := exists && old.Title != v.key
-		write, canWrite := writeOf(report.List, v, isToDo)
-		isEqual := exists && holdsValue(old, v.value)
+		canWrite := v.toDoTitle == "" || todo.FitsNotes(v.value)
 		switch {
-		case isEqual:
+		case v.isEqual:
 			report.Left++
 		case !canWrite:
 			report.Refused++
 			report.Remarks = append(report.Remarks, fmt.Sprintf(
-				"refused %s: the key belongs to the to-do %q, whose notes cannot hold a binary or large value", v.key, old.Title))
-		case exists:
+				"refused %s: the key belongs to the to-do %q, whose notes cannot hold a binary or large value", v.key, v.toDoTitle))
+		case v.exists:
 			report.Changed++
 		default:
 			report.Added++
 		}
-		if canWrite && (!isEqual || isRepeatable) {
-			writes = append(writes, write)
+		if canWrite && (!v.isEqual || isRepeatable) {
+			writes = append(writes, v)
 		}
 	}
 
@@ -133,13 +135,13 @@ func planWrites(values []savedValue, stored map[string]api.Entry, isRepeatable b
 }
 
 // writeOf returns the command that stores a value. A put would replace the title of a to-do with its key, so a to-do only
-// gets new notes. ok is false if they cannot hold the value.
-func writeOf(list string, v savedValue, isToDo bool) (write api.Command, ok bool) {
-	if isToDo {
-		return api.Command{Op: "patch", List: list, Key: v.key, Notes: &v.value}, todo.FitsNotes(v.value)
+// gets new notes.
+func writeOf(list string, v savedValue) api.Command {
+	if v.toDoTitle != "" {
+		return api.Command{Op: "patch", List: list, Key: v.key, Notes: new(v.value)}
 	}
 	encoded := base64.StdEncoding.EncodeToString([]byte(v.value))
-	return api.Command{Op: "put", List: list, Key: v.key, Base64: &encoded}, true
+	return api.Command{Op: "put", List: list, Key: v.key, Base64: &encoded}
 }
 
 // holdsValue reports whether an entry has a value. The description of bytes has their hash.
@@ -150,16 +152,25 @@ func holdsValue(e api.Entry, value string) bool {
 	return e.Notes == value
 }
 
-// storedEntries returns the entries that a list has under the keys of wanted.
-func storedEntries(ctx context.Context, c *api.Client, list string, wanted []savedValue) (map[string]api.Entry, error) {
-	stored := map[string]api.Entry{}
-	if len(wanted) == 0 {
-		return stored, nil
+// compareWith records how a value relates to the entry that has its key.
+func (v *savedValue) compareWith(e api.Entry) {
+	v.exists = true
+	v.isEqual = holdsValue(e, v.value)
+	v.expires = v.expires || e.TTL != 0
+	if e.Title != v.key {
+		v.toDoTitle = e.Title
 	}
-	isWanted := map[string]bool{}
-	prefix := []rune(wanted[0].key) // of all keys
-	for _, v := range wanted {
-		isWanted[v.key] = true
+}
+
+// compareWithList compares each value with the entry that a list has under its key.
+func compareWithList(ctx context.Context, c *api.Client, list string, values []savedValue) error {
+	if len(values) == 0 {
+		return nil
+	}
+	byKey := make(map[string]*savedValue, len(values))
+	prefix := []rune(values[0].key) // of all keys
+	for i, v := range values {
+		byKey[v.key] = &values[i]
 		for !strings.HasPrefix(v.key, string(prefix)) {
 			prefix = prefix[:len(prefix)-1]
 		}
@@ -167,24 +178,24 @@ func storedEntries(ctx context.Context, c *api.Client, list string, wanted []sav
 
 	for e, err := range c.AllKeys(ctx, list, string(prefix), api.ReadOptions{}) {
 		if err != nil {
-			return nil, err
+			return err
 		}
-		if isWanted[e.UID] {
-			stored[e.UID] = e
+		if v := byKey[e.UID]; v != nil {
+			v.compareWith(e)
 		}
 	}
 
 	// A to-do without a key of its own is not listed, but a put would find it by its generated key.
-	for key := range isWanted {
-		if _, isListed := stored[key]; isListed || todo.IDInUID(key) == 0 {
+	for key, v := range byKey {
+		if v.exists || todo.IDInUID(key) == 0 {
 			continue
 		}
 		e, _, err := c.GetKey(ctx, list, key, api.ReadOptions{})
 		if err == nil {
-			stored[key] = e
+			v.compareWith(e)
 		} else if !errors.Is(err, api.CodeNotFound) {
-			return nil, err
+			return err
 		}
 	}
-	return stored, nil
+	return nil
 }

@@ -18,19 +18,16 @@ type etcdPair struct {
 }
 
 // readEtcd reads the output of 'etcdctl get -w json'.
-func readEtcd(text []byte) (savedValues, error) {
-	var file struct {
-		Pairs []json.RawMessage `json:"kvs"`
-		More  bool              `json:"more"`
+func readEtcd(in *json.Decoder) (savedValues, error) {
+	var more bool
+	saved, err := readObject(in, "kvs", etcdPair.saved, "more", &more)
+	if err != nil {
+		return saved, err
 	}
-	if err := decodeFile(text, &file); err != nil {
-		return savedValues{}, err
-	}
-	if file.More {
-		return savedValues{}, errors.New("the file has only the first keys: run 'etcdctl get' without --limit")
+	if more {
+		return saved, errors.New("the file has only the first keys: run 'etcdctl get' without --limit")
 	}
 
-	saved := readRows("kvs", file.Pairs, etcdPair.saved)
 	hasValue := slices.ContainsFunc(saved.values, func(v savedValue) bool { return v.value != "" })
 	saved.mayLackValues = len(saved.values) > 0 && !hasValue
 	return saved, nil
@@ -59,14 +56,9 @@ const (
 )
 
 // readConsul reads the output of 'consul kv export'.
-func readConsul(text []byte) (savedValues, error) {
-	var rows []json.RawMessage
-	if err := decodeFile(text, &rows); err != nil {
-		return savedValues{}, err
-	}
-
+func readConsul(in *json.Decoder) (savedValues, error) {
 	withFlags := 0
-	saved := readRows("", rows, func(pair consulPair) (savedValue, error) {
+	saved, err := readRows(in, "", func(pair consulPair) (savedValue, error) {
 		v, err := pair.saved()
 		if pair.Flags != 0 && !v.expires {
 			withFlags++
@@ -76,7 +68,7 @@ func readConsul(text []byte) (savedValues, error) {
 	if withFlags > 0 {
 		saved.remarks = append(saved.remarks, "left out the flags of "+cli.Count(withFlags, "key", "keys"))
 	}
-	return saved, nil
+	return saved, err
 }
 
 func (pair consulPair) saved() (v savedValue, err error) {

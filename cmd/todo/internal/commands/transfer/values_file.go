@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
+	"strings"
 
 	"todod/fsm/todo"
 	"todod/httpapi/api"
@@ -22,15 +24,89 @@ type savedValues struct {
 // savedValue is a key with the exact bytes of its value.
 type savedValue struct {
 	key, value string
-	expires    bool
+	expires    bool // it has a lifetime in the file or in the list
+
+	// compareWithList sets these.
+	exists, isEqual bool
+	toDoTitle       string // "" unless the key belongs to a to-do
 }
 
-// readRows reads each row of a file as a Row, and converts it. array is the name of the rows in the file.
+// readFile reads a whole file of a form, one row at a time.
+func readFile(form *valuesForm, text io.Reader) (savedValues, error) {
+	in := json.NewDecoder(text)
+	saved, err := form.read(in)
+	if err == nil {
+		if _, err = in.Token(); err == io.EOF {
+			return saved, nil
+		}
+	}
+
+	_, isSyntaxError := errors.AsType[*json.SyntaxError](err)
+	switch {
+	case err == nil:
+		err = errors.New("the file is not valid JSON: more text follows its end")
+	case err == io.EOF, errors.Is(err, io.ErrUnexpectedEOF):
+		err = errors.New("the file is not valid JSON: unexpected end of JSON input")
+	case isSyntaxError:
+		err = fmt.Errorf("the file is not valid JSON: %w", err)
+	}
+	return savedValues{}, err
+}
+
+// readObject reads an object whose field array has the rows, as readRows does. It decodes the field named moreField, which
+// says that rows are missing, into more.
+func readObject[Row any](
+	in *json.Decoder, array string, convert func(Row) (savedValue, error), moreField string, more any,
+) (saved savedValues, err error) {
+	if _, err := in.Token(); err != nil { // the opening brace
+		return saved, err
+	}
+	for in.More() {
+		token, err := in.Token()
+		if err != nil {
+			return saved, err
+		}
+
+		name, _ := token.(string)
+		switch strings.ToLower(name) {
+		case array:
+			saved, err = readRows(in, array, convert)
+		case moreField:
+			err = in.Decode(more)
+		default:
+			err = in.Decode(new(json.RawMessage))
+		}
+		if _, isMistyped := errors.AsType[*json.UnmarshalTypeError](err); isMistyped {
+			return saved, damagedField(name)
+		}
+		if err != nil {
+			return saved, err
+		}
+	}
+	_, err = in.Token() // the closing brace
+	return saved, err
+}
+
+// readRows reads each element of an array as a Row, and converts it. array is the name of the rows in the file.
 // convert returns the key even if it fails.
-func readRows[Row any](array string, rows []json.RawMessage, convert func(Row) (savedValue, error)) savedValues {
+func readRows[Row any](in *json.Decoder, array string, convert func(Row) (savedValue, error)) (savedValues, error) {
 	var saved savedValues
+	opening, err := in.Token()
+	switch {
+	case err != nil, opening == nil: // null has no rows
+		return saved, err
+	case opening != json.Delim('[') && array == "values":
+		return saved, errors.New(`"values" must be an array such as [{"key":"db/port","value":"5432"}], with each value in quotes`)
+	case opening != json.Delim('['):
+		return saved, damagedField(array)
+	}
+
 	seen := map[string]bool{}
-	for i, text := range rows {
+	var text json.RawMessage
+	for i := 0; in.More(); i++ {
+		if err := in.Decode(&text); err != nil {
+			return saved, err
+		}
 		var row Row
 		typeErr := json.Unmarshal(text, &row) // it fills the other fields
 		v, err := convert(row)
@@ -50,7 +126,8 @@ func readRows[Row any](array string, rows []json.RawMessage, convert func(Row) (
 			saved.values = append(saved.values, v)
 		}
 	}
-	return saved
+	_, err = in.Token() // the closing bracket
+	return saved, err
 }
 
 // check fails if a node would refuse the key or the value.
@@ -72,22 +149,11 @@ func explainType(err error) error {
 	case mistyped.Field == "key" || mistyped.Field == "value":
 		return fmt.Errorf("its %s must be text in quotes", mistyped.Field)
 	}
-	return fmt.Errorf("%q is not as it was saved: save the values again, or remove that field", mistyped.Field)
+	return damagedField(mistyped.Field)
 }
 
-// decodeFile reads the JSON of a whole file.
-func decodeFile(text []byte, file any) error {
-	err := json.Unmarshal(text, file)
-	mistyped, ok := errors.AsType[*json.UnmarshalTypeError](err)
-	switch {
-	case ok && mistyped.Field == "values":
-		return errors.New(`"values" must be an array such as [{"key":"db/port","value":"5432"}], with each value in quotes`)
-	case ok:
-		return explainType(err)
-	case err != nil:
-		return fmt.Errorf("the file is not valid JSON: %w", err)
-	}
-	return nil
+func damagedField(name string) error {
+	return fmt.Errorf("%q is not as it was saved: save the values again, or remove that field", name)
 }
 
 var errNoValue = errors.New(`it has no "value": give it one, or remove the key`)
@@ -102,18 +168,13 @@ type listedValue struct {
 }
 
 // readListing reads the JSON that 'todo get --prefix' prints.
-func readListing(text []byte) (savedValues, error) {
-	var file struct {
-		Values []json.RawMessage `json:"values"`
-		Next   string            `json:"next"` // set in a saved page of the API that is not the last
+func readListing(in *json.Decoder) (savedValues, error) {
+	var next string // set in a saved page of the API that is not the last
+	saved, err := readObject(in, "values", listedValue.saved, "next", &next)
+	if err == nil && next != "" {
+		err = errors.New("the file is one page of several: " + saveAsJSON)
 	}
-	if err := decodeFile(text, &file); err != nil {
-		return savedValues{}, err
-	}
-	if file.Next != "" {
-		return savedValues{}, errors.New("the file is one page of several: " + saveAsJSON)
-	}
-	return readRows("values", file.Values, listedValue.saved), nil
+	return saved, err
 }
 
 func (row listedValue) saved() (savedValue, error) {

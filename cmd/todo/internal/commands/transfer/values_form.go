@@ -12,7 +12,7 @@ import (
 // valuesForm is a kind of file with keys and values. It has either read or refusal.
 type valuesForm struct {
 	program string // that wrote it, unless that is todod
-	read    func(text []byte) (savedValues, error)
+	read    func(in *json.Decoder) (savedValues, error)
 	refusal string
 }
 
@@ -30,14 +30,9 @@ var (
 		"for text, wrap it with jq '{values: .}'; from Consul, import the unchanged output of 'consul kv export'"}
 )
 
-// formOfValues returns the form of a file with keys and values, or nil for any other file. It rewinds the file.
-func formOfValues(file io.ReadSeeker, charset format.Encoding) (*valuesForm, error) {
-	form := recogniseValues(bufio.NewReader(format.NewTextReader(file, charset)))
-	_, err := file.Seek(0, io.SeekStart)
-	return form, err
-}
-
-func recogniseValues(text *bufio.Reader) *valuesForm {
+// formOfValues returns the form of a file with keys and values, or nil for any other file. It reads only the beginning.
+func formOfValues(file io.Reader, charset format.Encoding) *valuesForm {
+	text := bufio.NewReader(format.NewTextReader(file, charset))
 	const csvHeader = "key,value,etag"
 	head, _ := text.Peek(len(csvHeader) + 1)
 	if string(head) == csvHeader+"\n" || string(head) == csvHeader+"\r" {
