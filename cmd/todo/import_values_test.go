@@ -223,6 +223,13 @@ func TestImportNamesOtherFormsOfValues(t *testing.T) {
 	h.wantOutput("import home "+fileWith(t, `[{"key":"gh-2","value":"3","title":"Bread"}]`), "added 1")
 }
 
+func TestImportOfAllListsCallsNoValueAToDo(t *testing.T) {
+	h := newHousehold(t, "put app db/host 10.0.0.7")
+	file := fileWith(t, h.script("export --all"))
+	h.script("put app db/host 10.0.0.8")
+	h.want("import --all "+file, nil, 0, "app: 1 entry", "!to-do")
+}
+
 // The file is read in pieces, so its faults may lie far from its beginning, and a character may lie in two pieces.
 func TestImportChecksALongFileToItsEnd(t *testing.T) {
 	h := newHousehold(t)
