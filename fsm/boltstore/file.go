@@ -10,7 +10,6 @@ import (
 
 	bolt "go.etcd.io/bbolt"
 	berrors "go.etcd.io/bbolt/errors"
-	"golang.org/x/sys/unix"
 )
 
 // openFile opens a bolt file with the package's common options. The freelist is bolt's default, which takes the lowest
@@ -28,13 +27,6 @@ func openFile(path string, opt *bolt.Options) (*bolt.DB, error) {
 		return nil, fmt.Errorf("open the replica: %w: %w", err, ErrStorage)
 	}
 	return db, nil
-}
-
-// allowReadAhead takes back bolt's advice that its map is read at random. With that advice, each page that has left the
-// kernel's cache takes a read of the disk. All writes wait for such reads when they delete the oldest changes.
-func allowReadAhead(tx *bolt.Tx) {
-	size := max(mapSize, uintptr(tx.Size()))
-	_, _, _ = unix.Syscall(unix.SYS_MADVISE, tx.DB().Info().Data, size, unix.MADV_NORMAL) // a failure only costs time
 }
 
 // tempFormat is the name pattern of temporary files.

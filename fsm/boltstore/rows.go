@@ -61,6 +61,9 @@ func (f *fileRows) get(key string) []byte {
 			return nil
 		}
 		*slot = foundRow{k, v}
+		if f.found != nil { // all writes wait for the applier
+			prefetch(v)
+		}
 	}
 	return slot.row
 }

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -42,8 +43,9 @@ var clientLoads = []clientLoad{
 const (
 	keyPrefix  = "k/"
 	smallValue = 100
-	// coldPuts of small values fill todod's recent changes.
-	coldPuts = 600_000
+	// coldPuts of small values and then coldBytes of the row's values fill todod's recent changes. So each further put
+	// deletes some of the small ones.
+	coldPuts, coldBytes = 600_000, 32 << 20
 	// agedBytes of large values are more than todod keeps of old values, so that each further put deletes one.
 	agedBytes = 160 << 20
 )
@@ -144,7 +146,7 @@ func (l *loadedStore) prepare(ctx context.Context, agedPuts int) error {
 	case l.row.aged:
 		err = l.putInTurn(ctx, agedPuts, smallValue)
 	case l.row.cold:
-		err = l.putInTurn(ctx, coldPuts, smallValue)
+		err = errors.Join(l.putInTurn(ctx, coldPuts, smallValue), l.putInTurn(ctx, coldBytes/l.row.size, l.row.size))
 	case l.row.size >= largeValue:
 		return l.putInTurn(ctx, agedBytes/l.row.size, l.row.size)
 	default:
