@@ -63,10 +63,15 @@ func (s *Store) set(key string, row []byte) (old []byte, replaced bool) {
 
 // Delete deletes a row if it exists.
 func (s *Store) Delete(key string) {
-	old := s.Rows().Raw(key)
+	rows := s.Rows()
+	old := rows.Raw(key)
 	if old == nil {
 		return
 	}
+	if !rows.InMemory(key) {
+		s.deleted.note(old)
+	}
+
 	mustUnseal(key, old)
 	s.head.Set -= Hash(key, old)
 	s.DeleteCounted(key)
