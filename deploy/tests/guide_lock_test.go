@@ -16,7 +16,7 @@ func TestGuideLockInJavaScript_Slow(t *testing.T) {
 	need.Programs(t, "bash", "node")
 	t.Parallel()
 	c := newGuideCluster(t)
-	saveText(t, filepath.Join(c.dir, "lock.mjs"), partOf(t, keyValueGuide, "(?s)`lock.mjs`.*?```js\n(.*?)```"))
+	saveText(t, filepath.Join(c.dir, "lock.mjs"), partOf(t, recipesGuide, "(?s)`lock.mjs`.*?```js\n(.*?)```"))
 	startCopy := func() *process { return start(t, c.programEnv, c.dir, "node", "lock.mjs") }
 
 	first := startCopy()
@@ -69,7 +69,7 @@ func TestEachStoreIsEmpty(t *testing.T) {
 }
 `
 	dir := vendoredProgram(t, keyValueGuide, func(text string) string { return text })
-	saveText(t, filepath.Join(dir, "main_test.go"), rest+partOf(t, keyValueGuide, "(?s)```go\n(func newStore.*?)```"))
+	saveText(t, filepath.Join(dir, "main_test.go"), rest+partOf(t, recipesGuide, "(?s)```go\n(func newStore.*?)```"))
 	path := "PATH=" + filepath.Dir(program(t, "todod")) + ":" + os.Getenv("PATH")
 	mustRun(t, dir, "env", "GOPROXY=off", path, "go", "test", "-count=1")
 }

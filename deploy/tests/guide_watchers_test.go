@@ -15,7 +15,10 @@ import (
 	"todod/deploy/need"
 )
 
-const keyValueGuide = "../docs/key-value.md"
+const (
+	keyValueGuide = "../docs/key-value.md"
+	recipesGuide  = "../docs/recipes.md"
+)
 
 // partOf returns the first group of a pattern in a page.
 func partOf(t *testing.T, page, pattern string) string {
@@ -119,9 +122,9 @@ func TestGuideWatchersOutlastAFailover(t *testing.T) {
 	need.Programs(t, "bash", "jq")
 	t.Parallel()
 	c := newGuideCluster(t)
-	watchers := []*process{start(t, c.programEnv, c.dir, "bash", "-c", codeBlock(t, keyValueGuide, "bash"))}
+	watchers := []*process{start(t, c.programEnv, c.dir, "bash", "-c", codeBlock(t, recipesGuide, "bash"))}
 	if need.HasPrograms(t, "node") {
-		saveText(t, filepath.Join(c.dir, "watch.mjs"), codeBlock(t, keyValueGuide, "js"))
+		saveText(t, filepath.Join(c.dir, "watch.mjs"), codeBlock(t, recipesGuide, "js"))
 		watchers = append(watchers, start(t, c.programEnv, c.dir, "node", "watch.mjs"))
 	}
 	waitForLine(t, `config: {"db/host":"first"}`, watchers...)
