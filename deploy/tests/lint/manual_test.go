@@ -89,18 +89,18 @@ func TestTourNamesWhatExists(t *testing.T) {
 	}
 }
 
-// In a row of the README's table of the core, the first file has its whole path. The others are relative to its folder.
-func TestReadmeNamesTheCore(t *testing.T) {
-	rows := regexp.MustCompile("(?m)^\\|.*\\.go` \\|$").FindAllString(readFile(t, "README.md"), -1)
+// In a row of the tour's table of files around the core, the first file has its whole path. The others are relative to its folder.
+func TestTourNamesTheFilesAroundTheCore(t *testing.T) {
+	rows := regexp.MustCompile("(?m)^\\|.*\\.go` \\|$").FindAllString(readFile(t, "deploy/docs/tour.md"), -1)
 	if len(rows) == 0 {
-		t.Fatal("the README has no table of the core's files")
+		t.Fatal("the tour has no table of the files around the core")
 	}
 	for _, row := range rows {
 		folder := ""
 		for _, m := range quotedText.FindAllStringSubmatch(row, -1) {
 			path := filepath.Join(folder, m[1])
 			if _, err := os.Stat(filepath.Join(root, path)); err != nil {
-				t.Errorf("the README names %s, which does not exist", path)
+				t.Errorf("the tour names %s, which does not exist", path)
 			}
 			if folder == "" {
 				folder = filepath.Dir(path)
