@@ -90,7 +90,7 @@ var Words = openapi.Words{
 	"Values.values":     {Description: "A page of values."},
 	"ttl": {
 		Type:        web.Number,
-		Description: "The lifetime of a value in seconds, as it was put. Any other put or patch removes it.",
+		Description: "The lifetime of a value in seconds, as it was put. A put without ttl removes it. Other edits keep it.",
 	},
 	"Command.ttl": {
 		Type: web.Number, Minimum: new(int64(1)), Maximum: new(int64(todo.MaxTTL)),
