@@ -7,6 +7,7 @@ import (
 	"errors"
 	"math"
 	"time"
+	"strings"
 	"unicode/utf8"
 
 	"todod/httpapi/api"
@@ -31,9 +32,24 @@ func isShortAsText(value string) bool {
 	if !utf8.ValidString(value) {
 		return false
 	}
-	quoted, _ := json.Marshal(value) // a string cannot fail
-	return len(quoted) <= len(`""`)+base64.StdEncoding.EncodedLen(len(value))
+
+	// Counting takes a fraction of the time of encoding.
+	size := len(value)
+	for i := range len(value) {
+		size += int(escapeBytes[value[i]])
+	}
+	separators := strings.Count(value, "\u2028") + strings.Count(value, "\u2029") // their three bytes become six
+	return size+3*separators <= base64.StdEncoding.EncodedLen(len(value))
 }
+
+// escapeBytes has the number of bytes that JSON adds to each ASCII character.
+var escapeBytes = func() (added [256]uint8) {
+	for c := range rune(utf8.RuneSelf) {
+		quoted, _ := json.Marshal(string(c)) // a string cannot fail
+		added[c] = uint8(len(quoted) - len(`"c"`))
+	}
+	return added
+}()
 
 // For gives a put a lifetime, from one second to 24 hours. The key is deleted when that time has passed without another put.
 func (op Op) For(ttl time.Duration) Op {
