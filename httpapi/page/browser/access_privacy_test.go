@@ -155,6 +155,7 @@ func TestTargetsAreShownAfterAChangeOfPassword(t *testing.T) {
 	eve.tapOn(`[autocomplete="new-password"]`)
 	eve.write("four other words here")
 	eve.keys(kb.Enter)
+	eve.press("Change the password") // Eve has a token, so the form asks whether it stays
 	const card = ".settings .unconfirmed-targets"
 	eve.waitText(card, "You have changed your password")
 	eve.waitText(card, "Gets no changes until you keep it")
