@@ -3,8 +3,6 @@ package browser_test
 import (
 	"testing"
 	"time"
-
-	"github.com/chromedp/chromedp"
 )
 
 // tapTwice touches the middle of an element, and the same point 0.2 s after an expression has become true.
@@ -40,33 +38,6 @@ func TestSecondTapMissesTheNextReminder(t *testing.T) {
 	b.expect("both taps turn the page", place, "3 of 3")
 	b.tapTwice(`.ring [aria-label="Close the reminder"]`, place+`.endsWith("of 2")`)
 	b.expect("closed", place+`.endsWith("of 2")`, "true")
-}
-
-// A double click puts back one to-do. Quick clicks on different rows put back each.
-func TestSecondClickMissesTheNextRowOfTheTrash(t *testing.T) {
-	t.Parallel()
-	node := start(t, 1)[0]
-	addItems(t, node, "home", []object{{"title": "Soap"}, {"title": "Tea"}, {"title": "Eggs"}, {"title": "Milk"}})
-	for _, id := range []string{"1", "2", "3", "4"} {
-		call(t, node, "DELETE", "/v1/lists/home/entries/"+id, nil)
-	}
-	b := open(t, node, "/trash")
-	b.waitRows("Milk", "Eggs", "Tea", "Soap")
-	b.wait(query(".arrivals"))
-	b.stopClock()
-	x, firstY := b.centre(".gone button")
-	_, secondY := b.centre(".gone:nth-child(2) button")
-
-	b.do(chromedp.MouseClickXY(x, firstY))
-	b.waitRows("Eggs", "Tea", "Soap")
-	b.advance(250 * time.Millisecond)
-	b.do(chromedp.MouseClickXY(x, firstY, chromedp.ClickCount(2)))
-	b.idle()
-	b.do(chromedp.MouseClickXY(x, secondY))
-	b.waitRows("Eggs", "Soap")
-	b.do(chromedp.MouseClickXY(x, firstY))
-	b.waitRows("Soap")
-	b.waitStored("home", "title", "Tea|Eggs|Milk")
 }
 
 // The second tap on a row lands on the details, where a field would take the focus and a menu would open.

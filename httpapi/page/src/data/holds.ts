@@ -1,4 +1,5 @@
-// Holds: a row that was just ticked stays in place and ticked, whoever ticked it. All leave together after the last tick.
+// Holds: a row that was just ticked stays in place and ticked, whoever ticked it. So does a row that the user has tapped to untick
+// or remove it. All leave together after the last tick or tap.
 
 import { completedAt } from "../base/completion.ts";
 import type { Entry } from "../base/types.ts";
@@ -24,6 +25,9 @@ export interface Shown extends Entry {
 export const rowKey = (e: Shown): string =>
   (e.uid && ownUids.has(e.uid) ? e.uid : keyOf(e.list, e.id)) + (e.copy === "past" ? "/done" : "");
 
+/** todoKey is the rowKey of a to-do itself, also for the row of a past occurrence. */
+export const todoKey = (e: Shown): string => rowKey(e.copy ? { ...e, copy: undefined } : e);
+
 interface Hold {
   before: Entry; // the to-do before the tick
   mine: boolean;
@@ -40,7 +44,61 @@ export const heldTest: () => (e: Entry) => boolean = computed(() => {
   return (e) => (hasDrafts || ids.has(e.id)) && all.has(rowKey(e));
 });
 
-let timers = 0; // one for each recent tick
+/** The keys of the rows that the user has just tapped on this screen. See inPlace. */
+export const tappedKeys = signal<ReadonlySet<string>>(new Set());
+
+let timers = 0; // one for each recent tick or tap
+
+/** releaseRows lets all held and tapped rows leave. */
+export function releaseRows(): void {
+  holds.set(new Map());
+  tappedKeys.set(new Set());
+}
+
+function releaseAfter(ms: number): void {
+  const release = async (): Promise<void> => {
+    await steady();
+    timers--;
+    if (timers === 0) releaseRows();
+  };
+  timers++;
+  setTimeout(release, ms);
+}
+
+/** holdTapped keeps the row with a key where it is. */
+export function holdTapped(key: string): void {
+  tappedKeys.set(new Set(tappedKeys()).add(key));
+  releaseAfter(holdTime.mine);
+}
+
+/**
+ * inPlace returns items in which the rows with heldKeys stay where they were: each follows the row that was above it, and one that
+ * was absent stays absent. latest returns the present state of a row that items no longer has, or undefined to let it go.
+ */
+export function inPlace<T>(
+  items: () => T[],
+  keyOfItem: (item: T) => string,
+  latest = (item: T): T | undefined => item,
+  heldKeys: () => ReadonlySet<string> = tappedKeys,
+): () => T[] {
+  let shown: T[] = [];
+  const withHeld = (fresh: T[], held: ReadonlySet<string>): T[] => {
+    const rows = fresh.filter((item) => !held.has(keyOfItem(item)));
+    const freshByKey = new Map(fresh.map((item) => [keyOfItem(item), item]));
+    const above = new Set<string>();
+    for (const item of shown) {
+      const key = keyOfItem(item);
+      const row = held.has(key) && (freshByKey.get(key) ?? latest(item));
+      if (row) rows.splice(rows.findLastIndex((other) => above.has(keyOfItem(other))) + 1, 0, row);
+      above.add(key);
+    }
+    return rows;
+  };
+  return computed(() => {
+    shown = heldKeys().size > 0 ? withHeld(items(), heldKeys()) : items();
+    return shown;
+  });
+}
 
 /** hold keeps the rows of to-dos that are being completed. */
 export function hold(todos: Entry[], mine: boolean): void {
@@ -48,13 +106,7 @@ export function hold(todos: Entry[], mine: boolean): void {
   const added = todos.map((before): [string, Hold] => [rowKey(before), { before, mine }]);
   holds.set(new Map([...holds(), ...added]));
   if (!mine && timers > 0 && holds().size > maxHeld) return;
-  const release = async (): Promise<void> => {
-    await steady();
-    timers--;
-    if (timers === 0) holds.set(new Map());
-  };
-  timers++;
-  setTimeout(release, mine ? holdTime.mine : holdTime.theirs);
+  releaseAfter(mine ? holdTime.mine : holdTime.theirs);
 }
 
 /** withHold returns the occurrence that was just completed in place of a repeating to-do, and otherwise the to-do. */

@@ -4,8 +4,8 @@ import { dayAt, deviceZone, due, listZones, today } from "../base/dates.ts";
 import { type Groups, grouper } from "../base/groups.ts";
 import type { Entry } from "../base/types.ts";
 import { computed, untrack } from "../base/view.ts";
-import { entries, positionOf } from "./changes.ts";
-import { heldTest, holds, rowKey, type Shown, withHold } from "./holds.ts";
+import { entries, findEntry, positionOf } from "./changes.ts";
+import { heldTest, holds, inPlace, rowKey, type Shown, todoKey, withHold } from "./holds.ts";
 import { keyOf } from "./store.ts";
 
 /** grouped keeps the groups of source. It starts anew when a signal changes that basis reads. */
@@ -80,6 +80,15 @@ export const dueByToday: () => Shown[] = computed(() => {
   const days = [...byDay().keys()].filter((day) => day <= now);
   return days.flatMap((day) => byDay().get(day) ?? []).filter((e) => !e.start || e.start <= now);
 });
+
+/** todosInPlace is inPlace for to-dos. A row that has left them shows its to-do as it is now. */
+export function todosInPlace(todos: () => Shown[], heldKeys?: () => ReadonlySet<string>): () => Shown[] {
+  const latest = ({ list, id, copy }: Shown): Shown | undefined => {
+    const e = findEntry(list, id);
+    return e && copy === "past" ? { ...e, copy } : e;
+  };
+  return inPlace(todos, todoKey, latest, heldKeys);
+}
 
 /** inOrder returns to-dos in the manual order of their list. */
 export const inOrder = <T extends Entry>(all: T[]): T[] =>

@@ -1,12 +1,13 @@
 // The user's sessions and API tokens.
 
 import { dayAt, fullDay, shortDay } from "../base/dates.ts";
-import { each, h, signal } from "../base/view.ts";
+import { h, signal } from "../base/view.ts";
 import { problemText } from "../data/problems.ts";
 import { onRefresh } from "../data/refresh.ts";
 import { requestWithCookie } from "../data/session.ts";
 import { listTitle } from "../ui/row.ts";
 import { toast } from "../ui/toast.ts";
+import { eachRemovable } from "./removable_rows.ts";
 
 const t = TEXTS("credentials");
 
@@ -75,7 +76,7 @@ export function readCredentials(ended?: (id: string) => void): Credentials {
     reload,
     list(kind) {
       const list = h("ul", { class: kind });
-      each(
+      eachRemovable(
         list,
         () => all().filter((c) => c.token === (kind === "tokens")),
         (c) => JSON.stringify(c), // its last use and its lists change

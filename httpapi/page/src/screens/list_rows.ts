@@ -5,7 +5,7 @@ import { computed, effect, signal, stable, untrack } from "../base/view.ts";
 import { pending } from "../data/changes.ts";
 import { get } from "../data/client.ts";
 import { doneRows, heldTest, withDoneRow, withHold } from "../data/holds.ts";
-import { byTime, inList, inOrder, openIn } from "../data/listed.ts";
+import { byTime, inList, inOrder, openIn, todosInPlace } from "../data/listed.ts";
 import { onRefresh } from "../data/refresh.ts";
 import { hasGap, lastRemoval, lists } from "../data/store.ts";
 import { needDoneSubtasks } from "../data/subtasks.ts";
@@ -65,11 +65,15 @@ export interface ListRows {
 export function listRows(list: string, by: string): ListRows {
   if (by === "board") needDoneSubtasks(list);
   const completed = computed(() => withDoneRow(inList(list)));
-  const done = computed(() => doneRows(completed()).map((e) => ({ e })));
+  const doneToDos = todosInPlace(() => doneRows(completed()));
+  const done = computed(() => doneToDos().map((e) => ({ e })));
+  const listed = todosInPlace(() => {
+    const isHeld = heldTest();
+    return inList(list).filter((e) => !e.done || isHeld(e));
+  });
   const shown = computed((): RowItem[] => {
     if (by === "done") return done();
-    const isHeld = heldTest();
-    const open = inList(list).filter((e) => !e.done || isHeld(e));
+    const open = listed();
     if (by === "day") return byTime(open.map(withHold)).map((e) => ({ e }));
     return by === "board" ? tree(open).filter(({ depth }) => !depth) : tree(open);
   });

@@ -18,7 +18,7 @@ interface Tap {
   area: DOMRect;
   x: number;
   y: number;
-  at: number; // the time of the click, of an ignored one after it, or at which its control went away
+  at: number; // the time of the click, or at which its control went away
 }
 
 function tapOf(click: MouseEvent): Tap {
@@ -93,7 +93,6 @@ export function guardTaps(main: HTMLElement): void {
 
     const tap = tapOf(click);
     if (down === strayPress || isStray(click, down, tap)) {
-      if (last && isAimedAt(last, down)) last.at = tap.at;
       ignore(click);
       return;
     }

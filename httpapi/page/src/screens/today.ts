@@ -7,12 +7,13 @@ import type { Entry } from "../base/types.ts";
 import { computed, h, icon, type Signal } from "../base/view.ts";
 import { person } from "../data/client.ts";
 import { doneRows, withDoneRow } from "../data/holds.ts";
-import { beforeTick, byDay, byTime, completedOn, dueByToday } from "../data/listed.ts";
+import { beforeTick, byDay, byTime, completedOn, dueByToday, todosInPlace } from "../data/listed.ts";
 import { accountNumber, namesText } from "../data/names.ts";
 import { assigneeOf, isMineOrNobodys } from "../data/people.ts";
 import { todoLists } from "../data/preferences.ts";
 import { signedInAs } from "../data/session.ts";
 import { lacksPlanned, lastEventId, lists, mayWrite } from "../data/store.ts";
+import { lacksCopy } from "../data/sync.ts";
 import { addField } from "../ui/add_field.ts";
 import { avatars } from "../ui/avatar.ts";
 import { isPhone, todayCards } from "../ui/dock.ts";
@@ -24,16 +25,14 @@ import { calendarTabs } from "./upcoming.ts";
 const text = TEXTS("today");
 
 const isMine = (e: Entry): boolean => isMineOrNobodys(beforeTick(e));
-const mine = computed(() => dueByToday().filter(isMine));
-const others = computed(() => dueByToday().filter((e) => !isMine(e)));
 const countOpen = (all: Entry[]): number => all.filter((e) => !e.done).length;
 
 /** countToday returns how many of the user's to-dos and nobody's are due today or overdue. */
-export const countToday = (): number => countOpen(mine());
+export const countToday: () => number = computed(() => countOpen(dueByToday().filter(isMine)));
 
 const asRow = (e: Entry): RowItem => ({ e, withList: true, byTime: due(e).day === today() });
 
-function allDone(hasDone: () => boolean): HTMLElement {
+function allDone(hasDue: () => boolean, hasDone: () => boolean): HTMLElement {
   const tomorrow = computed(() => countOpen((byDay().get(addDays(today(), 1)) ?? []).filter(isMine)));
   const heading = (): string =>
     !signedInAs() ? text.nothingLeft : hasDone() ? text.nothingLeftForYou : text.nothingDue;
@@ -47,7 +46,7 @@ function allDone(hasDone: () => boolean): HTMLElement {
   const mark = h("img", { src: () => isNew() && "/icon.svg", alt: "" });
   return h(
     "div",
-    { class: "empty all-done", hidden: () => mine().length > 0 || lacksPlanned() },
+    { class: "empty all-done", hidden: () => hasDue() || lacksPlanned() || lacksCopy() },
     h("p", { class: "first-screen", hidden: () => !isNew() }, mark, h("b", {}, "todod"), t.firstToDo),
     h("strong", { hidden: isNew }, icon("tick"), heading),
     next,
@@ -62,11 +61,14 @@ function othersOpen(): Signal<boolean> {
 
 export function todayScreen(): ScreenSpec {
   const rows = scroller();
+  const listed = todosInPlace(dueByToday);
+  const mine = computed(() => listed().filter(isMine));
+  const others = computed(() => listed().filter((e) => !isMine(e)));
   const sorted = computed(() => byTime(mine()));
   const overdue = computed(() => sorted().filter((e) => due(e).day < today()));
   const movable = (): Entry[] => overdue().filter((e) => !e.done && mayWrite(e.list));
   const onclick = (): unknown => import("./when_picker.ts").then((m) => m.pickWhen(movable(), today()), toast);
-  const done = computed(() => withDoneRow(completedOn(today())));
+  const done = todosInPlace(() => doneRows(withDoneRow(completedOn(today()))));
   const people = computed(() =>
     [...new Set(others().map((e) => assigneeOf(beforeTick(e))))].sort((a, b) => accountNumber(a) - accountNumber(b)),
   );
@@ -80,7 +82,10 @@ export function todayScreen(): ScreenSpec {
       h("button", { hidden: () => movable().length === 0, onclick }, text.moveAll),
     ),
     section(rows, t.Today, { items: () => sorted().slice(overdue().length).map(asRow) }),
-    allDone(() => done().length > 0),
+    allDone(
+      () => mine().length > 0,
+      () => done().length > 0,
+    ),
     fold(rows, {
       label: (n) => text.forOthers({ n, names: namesText(people()) }),
       count: () => others().length,
@@ -91,7 +96,7 @@ export function todayScreen(): ScreenSpec {
     fold(rows, {
       label: t.doneToday,
       count: () => done().length,
-      items: () => doneRows(done()).map((e) => ({ e, withList: true })),
+      items: () => done().map((e) => ({ e, withList: true })),
     }),
   );
   const tabs = [{ text: t.Day, href: "/", on: true }, ...calendarTabs()];

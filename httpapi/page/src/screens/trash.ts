@@ -1,6 +1,6 @@
 // The trash screen: lists and to-dos that were deleted, newest first.
 
-import { computed, each, effect, h, signal } from "../base/view.ts";
+import { computed, effect, h, signal } from "../base/view.ts";
 import { outage } from "../data/client.ts";
 import { returnToPlace } from "../data/former_place.ts";
 import { getUpTo } from "../data/pages.ts";
@@ -18,6 +18,7 @@ import { valuesButton, valuesQuery } from "../ui/values_button.ts";
 import "./trash.css";
 import { t } from "../base/messages.ts";
 import type { Entry, List } from "../base/types.ts";
+import { eachRemovable } from "./removable_rows.ts";
 
 const queueTexts = TEXTS("queue");
 
@@ -81,7 +82,7 @@ export function screen(): ScreenSpec {
   };
   const askAndPutBack = (e: Trashed): void =>
     bringInto(e.list, e, () => putBack(e), subtasks.filter((sub) => sub.list === e.list && sub.parent === e.id));
-  each(list, shown, (e) => keyOf(e.list, e.id), (e) => {
+  const shownRows = eachRemovable(list, shown, (e) => keyOf(e.list, e.id), (e) => {
     let latest = e;
     const restoreButton = h("button", { disabled: () => !mayWrite(e.list), onclick: () => askAndPutBack(latest) }, t.putBack);
     const node = goneRow(e.title, e.deleted, restoreButton, h("span", {}, listDot(() => e.list), h("bdi", {}, listTitle(e.list))), commentCount(e) > 0 && h("span", {}, t.comments(commentCount(e))));
@@ -90,7 +91,7 @@ export function screen(): ScreenSpec {
   const empty = () => import("./empty_trash.ts").then((m) => m.emptyTrash(load, withValues())).catch((error) => toast(String(error)));
   rows.append(h("p", { class: "more trash-tools", hidden: () => deleted().length === 0 && !trash()?.length }, h("button", { class: "link", onclick: empty }, text.empty)));
   const shownLists = (): List[] => [...pendingListDeletions(), ...deleted()];
-  rows.append(deletedListRows(shownLists), list, emptyState(() => shownLists().length > 0 || !trash() || shown().length > 0 || hasOlder(), () => text.none));
+  rows.append(deletedListRows(shownLists), list, emptyState(() => shownLists().length > 0 || !trash() || shownRows().length > 0 || hasOlder(), () => text.none));
   const isOffline = (): boolean => outage() === "offline";
   const older = h("button", { class: "link", onclick: loadOlder }, text.older);
   rows.append(h("p", { class: "trash-older", hidden: () => !hasOlder() || isOffline() }, older));

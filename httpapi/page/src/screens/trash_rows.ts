@@ -3,13 +3,14 @@
 import { instantText } from "../base/dates.ts";
 import { t } from "../base/messages.ts";
 import type { List } from "../base/types.ts";
-import { type Child, computed, each, h, type Row } from "../base/view.ts";
+import { type Child, computed, h, type Row } from "../base/view.ts";
 import { pending } from "../data/changes.ts";
 import { overlayEntries } from "../data/overlay.ts";
 import { inEffect } from "../data/queue.ts";
 import { hasGap, lists, storedEntries } from "../data/store.ts";
 import { listDot } from "../ui/list_names.ts";
 import { askForName, putBack } from "./put_back.ts";
+import { eachRemovable } from "./removable_rows.ts";
 
 const text = TEXTS("trash");
 
@@ -69,6 +70,7 @@ export function deletedListRows(deleted: () => List[]): HTMLElement {
   );
   const byTime = (): List[] => deleted().toSorted((a, b) => Date.parse(b.deleted ?? "") - Date.parse(a.deleted ?? ""));
   const rows = h("ul", { class: "list" });
-  each(rows, byTime, rowKey, (l) => listRow(l, () => newest().get(l.name) !== rowKey(l)));
+  const hasNewer = (l: List): boolean => newest().has(l.name) && newest().get(l.name) !== rowKey(l);
+  eachRemovable(rows, byTime, rowKey, (l) => listRow(l, () => hasNewer(l)));
   return rows;
 }

@@ -118,7 +118,7 @@ export const hasNoBox = (e: Entry): boolean => holdsValues(e.list) && !e.done;
 
 /** toggleDone completes to-dos or, if all are done, opens them again. A tick that did more than set "done" is undone instead. */
 export function toggleDone(rows: Shown[]): void {
-  for (const e of rows) if (e.copy === "past") takeBack(e);
+  for (const e of rows) if (e.copy === "past" && e.done) takeBack(e);
   const todos = rows.map(withHold).filter((e) => e.copy !== "past" && !isTheirTick(e) && !hasNoBox(e));
   const open = todos.filter((e) => !e.done);
   if (open.some(isDoneForToday)) return void askAndComplete(open).catch(toast);
@@ -153,8 +153,11 @@ export const titleOrCount = (todos: Entry[]) => (todos.length === 1 ? todos[0].t
 /** fieldsText says what setting fields does to some to-dos. */
 export function fieldsText(todos: Entry[], fields: Fields): string {
   const ended = fields.date === "" || fields.repeat === "" ? todos.filter((e) => e.repeat) : [];
-  if (ended.length) return (ended.some((e) => e.rotation) ? texts.turnsEnded : texts.repeatEnded)(titleOrCount(ended));
   const what = titleOrCount(todos);
+  if (ended.length) {
+    const endedText = (ended.some((e) => e.rotation) ? texts.turnsEnded : texts.repeatEnded)(titleOrCount(ended));
+    return fields.date === "" && ended.length < todos.length ? `${t.dateRemoved(what)}. ${endedText}` : endedText;
+  }
   if (fields.date === "") return t.dateRemoved(what);
   const moves = fields.date && todos.some((e) => e.date !== fields.date);
   if (moves) return t.dueNow({ what, when: dayText(due({ ...todos[0], due: undefined, ...fields }).day) });

@@ -15,6 +15,7 @@ import {
   stable,
   untrack,
 } from "../base/view.ts";
+import { tappedKeys } from "../data/holds.ts";
 import { route } from "../data/route.ts";
 import { endSelection, isSelecting, screenEntries, selecting } from "./actions.ts";
 import { budgetOf } from "./budget.ts";
@@ -98,6 +99,7 @@ export function renderScreen(spec: ScreenSpec): HTMLElement[] {
   onCleanup(() => {
     screenEntries.set(() => []);
     endSelection();
+    tappedKeys.set(new Set());
   });
   effect(() => {
     document.title = `${title()} - todod`;
