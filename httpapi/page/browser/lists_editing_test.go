@@ -148,7 +148,7 @@ func TestSaveFilterOffline(t *testing.T) {
 	b.keys(kb.Enter)
 	const toast = `document.querySelector(".toast:not(.off) span").textContent`
 	b.wait(toast)
-	if got, want := b.eval(toast), "Could not be stored"; got != want {
+	if got, want := b.eval(toast), "Could not be stored. No connection."; got != want {
 		t.Errorf("got toast %q, want %q", got, want)
 	}
 }

@@ -151,7 +151,7 @@ func TestListsOfARemovedPerson(t *testing.T) {
 	axe := axeCore(t)
 	ann.checkLook(axe, "lists")
 	ann.click(`[aria-label="Hand over garden"]`)
-	ann.waitText(".share", "Does not see this list")
+	ann.waitText(".share", "Owner") // as an admin
 	ann.click(`[aria-label="Add: ann"]:enabled`)
 	ann.waitText(".said", "Ann can change this list.")
 	ann.checkLook(axe, "hand-over")

@@ -1,7 +1,7 @@
 // Says when the answers of a node may be out of date although no event has come.
 
 import { deviceZone, today } from "../base/dates.ts";
-import { effect, signal, untrack } from "../base/view.ts";
+import { effect, onCleanup, signal, untrack } from "../base/view.ts";
 import { outage } from "./client.ts";
 import { connected } from "./stream.ts";
 
@@ -23,4 +23,12 @@ export function onRefresh(load: () => unknown): void {
   effect(() => {
     if (refreshes() > before) untrack(load);
   });
+}
+
+const pollEvery = 3000; // ms
+
+/** poll calls load regularly while the page is connected and in view, until the current scope ends. */
+export function poll(load: () => unknown): void {
+  const timer = setInterval(() => connected() && !document.hidden && load(), pollEvery);
+  onCleanup(() => clearInterval(timer));
 }

@@ -4,10 +4,11 @@ import { dayAt, dayText, timeOf } from "../base/dates.ts";
 import { t as common } from "../base/messages.ts";
 import { effect, h, scope, signal } from "../base/view.ts";
 import { get } from "../data/client.ts";
+import { inList } from "../data/listed.ts";
 import { displayName } from "../data/names.ts";
 import { writersOf } from "../data/people.ts";
 import { problemText } from "../data/problems.ts";
-import { onRefresh } from "../data/refresh.ts";
+import { onRefresh, poll } from "../data/refresh.ts";
 import { entryPath } from "../data/route.ts";
 import { holdsValues } from "../data/store.ts";
 import { peopleTexts } from "../ui/assignee.ts";
@@ -105,7 +106,15 @@ export function showActivity(list: string): void {
         ...byDay.flatMap(([day, some]) => [h("h3", {}, dayText(day)), h("ol", {}, ...rows(list, some))]),
       );
     });
-    onRefresh(() => read(person.value, "", changes().length));
+    let shownEntries = inList(list);
+    const reread = (): Promise<void> => {
+      shownEntries = inList(list);
+      return read(person.value, "", changes().length);
+    };
+    const hasChanged = (): boolean =>
+      inList(list).length !== shownEntries.length || inList(list).some((e, i) => e !== shownEntries[i]);
+    onRefresh(reread);
+    poll(() => hasChanged() && !busy() && reread());
     const more = (): unknown => busy() || read(person.value, next() ?? "");
     return h(
       "div",
@@ -119,7 +128,10 @@ export function showActivity(list: string): void {
     );
   });
   const title = `${peopleTexts.activity}: ${listTitle(list)}`;
-  const box = sheet({ title, note: isGuest(list) ? t.sinceShared : undefined, class: "form", full: true }, content);
+  const box = sheet(
+    { title, note: isGuest(list) ? t.sinceShared : undefined, class: "form", full: true, list },
+    content,
+  );
   box.addEventListener("close", dispose);
   void read("", "");
 }

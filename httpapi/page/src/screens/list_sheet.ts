@@ -6,7 +6,6 @@ import { h } from "../base/view.ts";
 import { editList } from "../data/changes.ts";
 import { sleep } from "../data/client.ts";
 import { keepTyped } from "../data/drafts.ts";
-import { moveList } from "../data/preferences.ts";
 import { listPath, navigate } from "../data/route.ts";
 import { holdsValues, lists } from "../data/store.ts";
 import { isPhone } from "../ui/dock.ts";
@@ -35,7 +34,6 @@ export function nameAndTitle(text: string): { name: string; title: string } {
 
 function createList(text: string, colour: string): void {
   const { name, title } = nameAndTitle(text);
-  if (lists().size > 0) void moveList(name); // to the end, so that Today's default list stays
   editList({ op: "add", list: name, set: { ...(title && { title }), ...(colour && { colour }) } }, text);
   navigate(listPath(name));
 }
@@ -43,12 +41,26 @@ function createList(text: string, colour: string): void {
 /** ownTitle returns the title of a list without its owner. */
 const ownTitle = (list: string): string => lists().get(list)?.title ?? list.replace(/.*\//, "");
 
-async function saveList(list: string, text: string, colour: string, quiet: boolean): Promise<void> {
+/** Settings are the fields of the sheet. */
+interface Settings {
+  text: string;
+  colour: string;
+  quiet: boolean;
+}
+
+const settingsOf = (list: string): Settings => ({
+  text: ownTitle(list),
+  colour: lists().get(list)?.colour ?? "",
+  quiet: muted().has(list),
+});
+
+/** saveList stores the fields that the user has changed. Others may have changed the rest since the sheet was opened. */
+async function saveList(list: string, opened: Settings, { text, colour, quiet }: Settings): Promise<void> {
   // Muting comes first, because it goes by the old name.
-  if (quiet !== muted().has(list)) await Promise.race([mute(list, quiet), sleep(2000)]).catch(() => {});
+  if (quiet !== opened.quiet) await Promise.race([mute(list, quiet), sleep(2000)]).catch(() => {});
   const set: ListFields = {};
-  if (text !== ownTitle(list)) Object.assign(set, nameAndTitle(text));
-  if (colour !== (lists().get(list)?.colour ?? "")) set.colour = colour;
+  if (text !== opened.text) Object.assign(set, nameAndTitle(text));
+  if (colour !== opened.colour) set.colour = colour;
   if (Object.keys(set).length) editList({ op: "patch", list, set }, t.changedList(text));
 }
 
@@ -93,7 +105,8 @@ export function listSheet(list?: string): void {
     guestSheet(list);
     return;
   }
-  const name = h("input", { name: "name", value: list && ownTitle(list), maxlength: 100, autocomplete: "off" });
+  const opened = settingsOf(list ?? "");
+  const name = h("input", { name: "name", value: opened.text, maxlength: 100, autocomplete: "off" });
   const dropDraft = keepTyped(name, `list ${list ?? ""}`);
   const problem = h("p", { class: "late", role: "alert" });
   const close = (): void => {
@@ -108,15 +121,16 @@ export function listSheet(list?: string): void {
     const renamesValues = list && holdsValues(list) && text !== ownTitle(list) && nameAndTitle(text).name !== list;
     if (renamesValues && !(await askToRenameList(list))) return;
     close();
-    if (list) void saveList(list, text, String(chosen.get("colour")), chosen.has("mute"));
-    else createList(text, String(chosen.get("colour")));
+    const colour = String(chosen.get("colour"));
+    if (list) void saveList(list, opened, { text, colour, quiet: chosen.has("mute") });
+    else createList(text, colour);
   };
   const form = h(
     "form",
     { onsubmit },
     h("label", { class: "named" }, h("span", {}, t.name), name),
     problem,
-    colourPicker((list && lists().get(list)?.colour) ?? ""),
+    colourPicker(opened.colour),
     ...(list ? moreRows(list, close) : []),
     foot(list ? t.save : t.create, close),
   );

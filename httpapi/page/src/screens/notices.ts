@@ -2,8 +2,9 @@
 
 import { reminderText, zone } from "../base/dates.ts";
 import type { Preferences } from "../base/types.ts";
-import { each, effect, h, type Row, scope } from "../base/view.ts";
+import { effect, h, type Row, scope } from "../base/view.ts";
 import { get } from "../data/client.ts";
+import { readDraft, writeDraft } from "../data/drafts.ts";
 import { preferences } from "../data/preferences.ts";
 import { problemText } from "../data/problems.ts";
 import { onRefresh } from "../data/refresh.ts";
@@ -15,6 +16,7 @@ import { listTitle } from "../ui/row.ts";
 import { sheet } from "../ui/sheet.ts";
 import { toast } from "../ui/toast.ts";
 import { hideWhen, labelled, send } from "./controls.ts";
+import { eachRemovable } from "./removable_rows.ts";
 import { section } from "./settings.ts";
 import "./notices.css";
 
@@ -68,7 +70,7 @@ function save(write: () => Promise<unknown>, revert: () => void, fail: (error: u
 export function targetBox(
   what: "notices" | "changes",
   id: string,
-  name: string,
+  name: () => string,
   reread: () => Promise<unknown>,
 ): Row<Target> {
   let writes = 0; // while there are some, a read may be older than the box
@@ -87,7 +89,7 @@ export function targetBox(
   const update = (target: Target) => {
     if (writes === 0) box.checked = !!target[what];
     label.textContent = what === "notices" ? text.also : changesLabel(target);
-    box.setAttribute("aria-label", `${label.textContent}: ${name}`);
+    box.setAttribute("aria-label", `${label.textContent}: ${name()}`);
   };
   update({});
   return { node: h("label", { class: "check notices" }, box, label), update };
@@ -101,11 +103,15 @@ function changesLabel({ changes }: Target): string {
 
 function summaryChoice(): HTMLElement {
   const stored = () => preferences().summary_at ?? "";
+  const draftKey = "summary time";
+  const typed = (): string | undefined =>
+    readDraft(draftKey)?.base === stored() ? readDraft(draftKey)?.text : undefined;
   const show = () => {
     on.checked = stored() !== "";
-    at.value = stored() || at.value || "07:00";
+    at.value = typed() || stored() || at.value || "07:00";
   };
   const change = () => {
+    writeDraft(draftKey);
     if (!at.value) return show();
     const body = { summary_at: on.checked ? at.value : "", ...(!preferences().tz && { first_tz: zone }) };
     const write = async () => {
@@ -119,10 +125,12 @@ function summaryChoice(): HTMLElement {
   const at = h("input", {
     type: "time",
     name: "summary_at",
+    oninput: () => writeDraft(draftKey, { text: at.value, base: stored() }),
     onblur: change,
     onkeydown: (event) => event.key === "Enter" && change(),
   });
   effect(show);
+  if (typed()) change(); // the page was closed before the field was left
   const time = h(
     "div",
     { class: "summary-time", hidden: () => !stored() },
@@ -142,7 +150,7 @@ export function summarySection(targets: () => Target[] | undefined): HTMLElement
 /** snoozeSection returns the list of the user's snoozes. It is hidden while there are none. */
 export function snoozeSection(): HTMLElement {
   const rows = h("ul", { class: "snoozes" });
-  each(
+  const shown = eachRemovable(
     rows,
     snoozes,
     (s) => JSON.stringify(s),
@@ -170,7 +178,7 @@ export function snoozeSection(): HTMLElement {
     },
   );
   const box = section(text.snoozed, rows);
-  hideWhen(box, () => snoozes().length === 0);
+  hideWhen(box, () => shown().length === 0);
   void readReminders().catch(() => {}); // the screen reports that itself
   return box;
 }
@@ -188,9 +196,14 @@ export async function notifyDialog(list: string): Promise<void> {
     const onchange = () => {
       const checked = box.checked;
       error.textContent = "";
-      const write = () => send("PUT", path, { on: boxes.filter((b) => b.checked).map((b) => b.name) });
+      const write = async (): Promise<void> => {
+        const latest = await get<{ on: string[] }>(path, { consistency: fresh }); // another device may have changed the others
+        const others = latest.on.filter((other) => other !== kind);
+        await send("PUT", path, { on: checked ? [...others, kind] : others });
+      };
       const fail = (why: unknown) => (error.textContent = problemText(why));
       save(write, () => (box.checked = !checked), fail);
+      reread().catch(() => {});
     };
     const box: HTMLInputElement = h("input", { type: "checkbox", name: kind, checked: on.includes(kind), onchange });
     return box;
@@ -222,5 +235,5 @@ export async function notifyDialog(list: string): Promise<void> {
     for (const box of boxes) box.checked = latest.on.includes(box.name);
   };
   const [, dispose] = scope(() => onRefresh(() => reread().catch(() => {})));
-  sheet({ title, class: "form" }, body).addEventListener("close", dispose);
+  sheet({ title, class: "form", list }, body).addEventListener("close", dispose);
 }

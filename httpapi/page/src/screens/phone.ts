@@ -61,7 +61,7 @@ function appSection(): HTMLElement {
     token.set(made.token);
     void credentials.reload();
   };
-  const choice = listChoice(t.tokenLists, () => todoLists().flatMap((l) => (l.archived ? [] : l.name)));
+  const choice = listChoice(t.tokenLists, () => todoLists().filter((l) => !l.archived));
   const form = requestForm(t.createToken, create, name, choice, h("label", { class: "check" }, readOnly, onlyReads));
   return section(t.app, h("p", {}, t.appHelp), davSettings(token), form, credentials.list("tokens"));
 }

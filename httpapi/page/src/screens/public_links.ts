@@ -2,9 +2,9 @@
 
 import { dayAt, fullDay } from "../base/dates.ts";
 import { t } from "../base/messages.ts";
-import { type Child, each, effect, h, signal } from "../base/view.ts";
+import { type Child, effect, h, scope, signal } from "../base/view.ts";
 import { orderedLists, preferences } from "../data/preferences.ts";
-import { onRefresh } from "../data/refresh.ts";
+import { onRefresh, poll } from "../data/refresh.ts";
 import { requestWithCookie, signedInAs } from "../data/session.ts";
 import { readLists } from "../data/store.ts";
 import { listTitle } from "../ui/row.ts";
@@ -12,6 +12,7 @@ import { renderKeyed } from "../ui/screen.ts";
 import { sheet } from "../ui/sheet.ts";
 import { choice, labelled, submitTo, task } from "./controls.ts";
 import { copyable, isLocal } from "./copy.ts";
+import { eachRemovable } from "./removable_rows.ts";
 import { section } from "./settings.ts";
 
 const text = TEXTS("publicLinks");
@@ -36,8 +37,16 @@ interface Editor {
   changed?(): void;
 }
 
-/** editor lists, makes and revokes the links or feeds below a path. */
-function editor({ path, name, fields, button, options, about, changed }: Editor): HTMLElement[] {
+/** editor lists, makes and revokes the links or feeds below a path. load reads them again. */
+function editor({
+  path,
+  name,
+  fields,
+  button,
+  options,
+  about,
+  changed,
+}: Editor): [nodes: HTMLElement[], load: () => Promise<void>] {
   const [all, made] = [signal<Secret[]>([]), signal<{ id: string; link: string } | undefined>(undefined)];
   const job = task();
   let reads = 0;
@@ -63,13 +72,13 @@ function editor({ path, name, fields, button, options, about, changed }: Editor)
   const row = (item: Secret) => {
     const revoke = h(
       "button",
-      { class: "link", "aria-label": `${text.end}: ${item.name}`, onclick: () => job.run(() => end(item)) },
+      { class: "link", "aria-label": `${text.end}: ${item.name}`, onclick: () => job.run(() => end(item), item.id) },
       text.end,
     );
     const facts = h("small", {}, about(item).filter(Boolean).join(", "));
     return { node: h("li", {}, h("div", {}, h("span", { dir: "auto" }, item.name), facts), revoke), update() {} };
   };
-  each(rows, all, (item) => item.id, row);
+  eachRemovable(rows, all, (item) => item.id, row);
   const shown = h("div", { class: "stack made", role: "status" });
   const link = () => made()?.link ?? "";
   renderKeyed(shown, link, () =>
@@ -94,7 +103,7 @@ function editor({ path, name, fields, button, options, about, changed }: Editor)
     job.error,
     h("button", { class: "button main" }, button),
   );
-  return [rows, first.error, shown, form];
+  return [[rows, first.error, shown, form], load];
 }
 
 /** nameField returns the field for a name. Its placeholder is the default. */
@@ -105,7 +114,7 @@ const nameField = (placeholder: string) =>
 export function linksDialog(list: string): void {
   const [name, notes] = [nameField(text.guest), h("input", { type: "checkbox", name: "notes" })];
   const days = choice("days", Object.entries(text.days), "30");
-  const parts = editor({
+  const links: Editor = {
     path: `/v1/lists/${encodeURIComponent(list)}/links`,
     name,
     fields: [
@@ -116,19 +125,26 @@ export function linksDialog(list: string): void {
     options: () => ({ days: Number(days.value), notes: notes.checked }),
     about: (link) => [link.ends && text.until(fullDay(dayAt(link.ends))), link.notes && text.withNotes],
     changed: () => void readLists().catch(() => {}), // a list says whether it has a link, and that makes no event
+  };
+  const [parts, dispose] = scope(() => {
+    const [nodes, load] = editor(links);
+    poll(() => load().catch(() => {}));
+    return nodes;
   });
   const title = text.links(listTitle(list));
   const body = h("div", { class: "settings controls" }, h("p", { class: "soft" }, text.linksHelp), ...parts);
-  sheet({ title, class: "form" }, body);
+  sheet({ title, class: "form", list }, body).addEventListener("close", dispose);
 }
 
-/** liveChoice returns a menu whose options follow the state. The chosen one stays, or else the first is chosen. */
+/** liveChoice returns a menu whose options follow the state. The chosen one stays even if it is gone, because the first means all. */
 function liveChoice(name: string, options: () => [string, string][]): HTMLSelectElement {
   const select = choice(name, [], "");
   effect(() => {
     const chosen = select.value;
+    const all = new Map(options());
+    if (!all.has(chosen)) all.set(chosen, select.selectedOptions[0].text);
     select.replaceChildren(
-      ...options().map(([value, text]) => h("option", { value, selected: value === chosen }, text)),
+      ...[...all].map(([value, text]) => h("option", { value, selected: value === chosen }, text)),
     );
   });
   return select;
@@ -145,7 +161,7 @@ export function feedSection(): HTMLElement {
     ...saved(),
   ];
   const filter = liveChoice("feed-filter", filters);
-  const parts = editor({
+  const [parts] = editor({
     path: "/v1/feeds",
     name,
     fields: [

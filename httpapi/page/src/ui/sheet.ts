@@ -1,8 +1,9 @@
 // Sheets are the modal dialogs of the page. They rise from the bottom of a phone.
 
 import { t } from "../base/messages.ts";
-import { type Child, h, icon } from "../base/view.ts";
+import { type Child, effect, h, icon, scope } from "../base/view.ts";
 import { syncHistory } from "../data/route.ts";
+import { lists } from "../data/store.ts";
 import { isPhone } from "./dock.ts";
 import "./sheet.css";
 
@@ -14,6 +15,7 @@ export interface SheetOptions {
   head?: Node[]; // replaces the heading
   full?: boolean; // as high as the screen allows
   class?: string; // "form" gives styles to plain fields and lists
+  list?: string; // the sheet closes when the user no longer has this list
 }
 
 /** isScrolled reports whether a pull down at an element would scroll, or move the caret of a field. */
@@ -58,7 +60,7 @@ export function pullToClose(box: HTMLElement, close: () => void): void {
 
 /** sheet opens a sheet. The cross, Escape, Back, a tap beside it and a pull down close it. The browser then restores the focus. */
 export function sheet(
-  { title, note, head, full, class: kind = "" }: SheetOptions,
+  { title, note, head, full, class: kind = "", list }: SheetOptions,
   ...children: Child[]
 ): HTMLDialogElement {
   const close = (): void => box.close();
@@ -69,7 +71,9 @@ export function sheet(
   const frame = h("div", { tabindex: -1 }, top, note !== undefined && h("p", { class: "note" }, note), body);
   frame.autofocus = !body.querySelector("[autofocus]");
   const box = h("dialog", { class: `drawer ${kind}${full ? " full" : ""}`, "aria-label": title }, frame);
+  const [, dispose] = scope(() => list && lists().has(list) && effect(() => lists().has(list) || close()));
   box.addEventListener("close", () => {
+    dispose();
     box.remove();
     syncHistory();
   });
