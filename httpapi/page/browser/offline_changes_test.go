@@ -283,7 +283,9 @@ func TestHiddenTabsCloseTheirStreams(t *testing.T) {
 	first.waitRows("Milk", "Bread")
 }
 
-// If the browser cannot store queued changes, the page warns. It still sends them once it is online.
+const fullLocalStorageJS = `void (Storage.prototype.setItem = () => { throw new DOMException("", "QuotaExceededError") })`
+
+// If the browser can store queued changes nowhere, the page warns. It still sends them once it is online.
 func TestStorageQuotaExceeded(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
@@ -294,6 +296,7 @@ func TestStorageQuotaExceeded(t *testing.T) {
 	b.visit("/list/home")
 	b.waitRows("Milk")
 	b.setOffline(true)
+	b.eval(fullLocalStorageJS)
 	b.goToAddField()
 	b.write("Bread")
 	b.keys(kb.Enter)

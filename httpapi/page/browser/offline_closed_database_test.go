@@ -36,7 +36,10 @@ func TestClosedDatabase(t *testing.T) {
 			b.eval(`connections.splice(0).forEach((db) => (db.close(), db.dispatchEvent(new Event("close"))))`)
 		}, nothing},
 		{"closed-silently", func(b *tab) { b.eval(`connections.splice(0).forEach((db) => db.close())`) }, nothing},
-		{"not-opened", func(b *tab) { b.eval(`(window.refuses = true, connections.splice(0).forEach((db) => db.close()))`) }, func(b *tab) {
+		{"not-opened", func(b *tab) {
+			b.eval(fullLocalStorageJS)
+			b.eval(`(window.refuses = true, connections.splice(0).forEach((db) => db.close()))`)
+		}, func(b *tab) {
 			b.waitText(".toast.off.on", "This browser cannot save just now")
 			b.eval(`window.refuses = false`)
 			b.waitText(".toast.off.on", "3 changes wait here")

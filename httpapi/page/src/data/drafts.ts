@@ -2,7 +2,7 @@
 // localStorage writes at once, which matters when a phone closes the app. Signing out deletes the drafts.
 
 import { deleteDrafts, draftPrefix } from "../base/storage.ts";
-import type { Entry } from "../base/types.ts";
+import type { Entry, Fields } from "../base/types.ts";
 import { untrack } from "../base/view.ts";
 import { signedInAs } from "./session.ts";
 import { lists } from "./store.ts";
@@ -12,6 +12,8 @@ export interface Draft {
   text: string;
   base?: string; // of a new comment or subtask: the mark of its to-do
   created?: string; // of a property: when its to-do was created. After a restore, another one may have the id
+  picks?: Fields; // of a new to-do: what was chosen beside its line
+  list?: string; // of a new to-do: the id of the chosen list
 }
 
 const maxAge = 30 * 86_400_000; // ms; the field of a draft may be gone

@@ -5,8 +5,8 @@ import type { Entry } from "../base/types.ts";
 import { computed, signal } from "../base/view.ts";
 import { findEntry } from "./changes.ts";
 import { person } from "./client.ts";
-import { snoozes } from "./snoozes.ts";
-import { lists } from "./store.ts";
+import { type Snooze, snoozes } from "./snoozes.ts";
+import { lists, storedEntry } from "./store.ts";
 
 type Occurrence = Pick<Entry, "list" | "id" | "date" | "completed">;
 
@@ -58,6 +58,23 @@ export async function addRing(todo: Occurrence & Pick<Entry, "time">, at: string
   const ring = { list, id, date, time, completed, at, listId: lists().get(list)?.id };
   if (rings().some((r) => isOf(r, ring) && Date.parse(r.at) >= Date.parse(at))) return;
   store([...rings().filter((r) => !isOf(r, ring)), ring].slice(-maxRings));
+}
+
+/** ringEndedSnoozes records the saved snoozes that have ended. No timer rings them while the page is closed or asleep. */
+export async function ringEndedSnoozes(): Promise<void> {
+  const saved = (await dbGet<Ring[]>("picture", "snoozes")) ?? [];
+  for (const ring of saved) if (Date.parse(ring.at) <= Date.now()) await addRing(ring, ring.at);
+}
+
+/** saveSnoozes replaces the saved snoozes. The node lists none that has ended, so those ring first. */
+export async function saveSnoozes(all: Snooze[]): Promise<void> {
+  const ringOf = (snooze: Snooze): Ring => {
+    const { list, id, date, time, completed, until } = { ...snooze, ...storedEntry(snooze.list, snooze.id) };
+    return { list, id, date, time, completed, at: until };
+  };
+  const coming = all.map(ringOf);
+  await ringEndedSnoozes();
+  await dbPut("picture", "snoozes", coming);
 }
 
 /** answer ends a reminder. */

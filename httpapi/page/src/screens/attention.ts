@@ -10,7 +10,7 @@ import { endMinorities } from "../data/minority.ts";
 import { followNews, keepNews } from "../data/news.ts";
 import { preferences } from "../data/preferences.ts";
 import { onRefresh } from "../data/refresh.ts";
-import { loadRings, ringing } from "../data/ringing.ts";
+import { loadRings, ringEndedSnoozes, ringing } from "../data/ringing.ts";
 import { signedInAs } from "../data/session.ts";
 import { connected } from "../data/stream.ts";
 import { isPhone } from "../ui/dock.ts";
@@ -19,6 +19,7 @@ import { announceArrivals } from "./arrivals.ts";
 import { sendComments } from "./comments.ts";
 import { showFirstSteps } from "./first_steps.ts";
 import { keepLastScreen } from "./last_screen.ts";
+import { saveLeftNotes } from "./left_notes.ts";
 import { showLostTargets } from "./lost_targets.ts";
 import { forgetDeclinedZone, offersZone, showZoneOffer } from "./own_zone.ts";
 import { showReminderCards } from "./reminder_card.ts";
@@ -57,7 +58,8 @@ export function speakUp(followers: ((item: Item) => void)[]): void {
   keepFiltersAhead(isPhone); // the sidebar of a desktop reads them for its counts
   sendComments();
   void endMinorities();
-  void loadRings();
+  void loadRings().then(ringEndedSnoozes);
+  saveLeftNotes();
   void until(() => ringing().length > 0).then(showReminderCards);
   void until(() => Boolean(preferences().targets_lost)).then(showLostTargets);
   forgetDeclinedZone();

@@ -22,7 +22,8 @@ export async function mayRename(e: Entry, title: string): Promise<boolean> {
   return ask(words.renameValue, words.renameValueHelp(e.title), words.rename);
 }
 
-function saveNotes(typed: string, from: Entry): void {
+/** saveNotes stores typed notes. from is the to-do as it was when typing began. It throws a sentence if they are too long. */
+export function saveNotes(typed: string, from: Entry): void {
   const notes = withLineEndsOf(notesOf(from), typed);
   if (notes === notesOf(from)) return;
   if (new Blob([notes]).size > 16 << 10) throw isValue(from) ? words.valueTooLong : words.notesTooLong;
