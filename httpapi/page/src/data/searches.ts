@@ -5,6 +5,7 @@ import { dbGet, dbPut } from "../base/storage.ts";
 import type { Entry } from "../base/types.ts";
 import { effect, onCleanup, type Signal, signal, stable } from "../base/view.ts";
 import { outage, Unreachable } from "./client.ts";
+import { byTime } from "./listed.ts";
 import { getUpTo } from "./pages.ts";
 import { preferences } from "./preferences.ts";
 import { problemText } from "./problems.ts";
@@ -19,6 +20,7 @@ export interface SearchResult {
   near?: boolean;
   next?: string;
   isOld?: boolean; // no node answers, so this is the last answer
+  isLocal?: boolean; // no node answers, so only the loaded to-dos were searched
 }
 
 export interface Search {
@@ -90,6 +92,10 @@ export function followFilter(filter: () => string, more: () => Record<string, st
   };
   const recall = async (text: string, error: unknown): Promise<SearchResult> => {
     if (!(error instanceof Unreachable)) throw error;
+    const tag = /^!done & #([^\s&|()]+)$/.exec(text)?.[1].toLowerCase(); // a click on a tag opens this filter
+    const isTagged = (e: Entry): unknown => !e.done && e.tags?.some((own) => own.toLowerCase() === tag);
+    if (tag) return { entries: byTime(storedEntries().filter(isTagged)).slice(0, maxRows), isLocal: true };
+
     const answer = last?.[0] === text ? last[1] : await dbGet<Answer>("picture", `filter ${text}`);
     if (!answer) throw error;
     const entries = answer.entries.flatMap(({ list, id }) => storedEntry(list, id) ?? []);

@@ -54,6 +54,9 @@ export const isCatchingUp: Signal<boolean> = signal(false);
 /** The lists whose open to-dos all came with that copy. */
 export const copiedLists: Signal<string[]> = signal<string[]>([]);
 
+/** lacksCopy reports whether the page has started without saved to-dos, and no node has answered yet. */
+export const lacksCopy = (): boolean => isCatchingUp() && storedLists().size === 0;
+
 const maxWait = 1000; // ms for which a start waits for a page token, or for the stream
 
 interface Listener {

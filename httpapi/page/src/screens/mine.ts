@@ -8,6 +8,7 @@ import { assignedTo, beforeTick, byTime } from "../data/listed.ts";
 import { assigneeOf } from "../data/people.ts";
 import { signedInAs } from "../data/session.ts";
 import { lacksPlanned } from "../data/store.ts";
+import { lacksCopy } from "../data/sync.ts";
 import type { RowItem } from "../ui/row.ts";
 import { emptyState, type ScreenSpec, scroller, section } from "../ui/screen.ts";
 
@@ -34,7 +35,7 @@ export function mineScreen(): ScreenSpec {
     return section(rows, title, { items, count: () => own().length });
   });
   const nothing = emptyState(
-    () => mine().length > 0 || lacksPlanned(),
+    () => mine().length > 0 || lacksPlanned() || lacksCopy(),
     () => text.nothing,
   );
   rows.append(...sections, nothing);

@@ -1,7 +1,7 @@
 // The search and filter screens. The node runs the queries. Search shows the loaded to-dos at once, and adds the node's below them.
 
-import { computed, effect, h, icon, signal, untrack } from "../base/view.ts";
-import { outage } from "../data/client.ts";
+import { computed, effect, h, icon, signal, stable, untrack } from "../base/view.ts";
+import { Unreachable, outage } from "../data/client.ts";
 import { defaultList } from "../ui/add_field.ts";
 import { entries, findEntry, quickAdd, rowKey } from "../data/changes.ts";
 import { preferences } from "../data/preferences.ts";
@@ -19,6 +19,8 @@ import { matchOf, spaced, wordsOf } from "../base/words.ts";
 import { commentCount } from "../ui/row_texts.ts";
 import { valuesButton, valuesQuery } from "../ui/values_button.ts";
 import type { Entry } from "../base/types.ts";
+import { holds, releaseRows, tappedKeys } from "../data/holds.ts";
+import { todosInPlace } from "../data/listed.ts";
 
 const firstHits = 50; // of the loaded to-dos, and of the node
 
@@ -70,7 +72,7 @@ export function searchScreen(text: string): ScreenSpec {
   const withValues = signal(false);
   const maxHits = signal(firstHits);
   const { found, search } = debouncedSearch(async (q, signal) => {
-    const result: SearchResult = await getUpTo<"entries", Entry>(maxHits(), "entries", "/v1/search", { q, ...valuesQuery(withValues()) }, { signal, timeout: 2000 }).catch((): SearchResult => ({ entries: [] }));
+    const result: SearchResult = await getUpTo<"entries", Entry>(maxHits(), "entries", "/v1/search", { q, ...valuesQuery(withValues()) }, { signal, timeout: 2000 }).catch((error): SearchResult => ({ entries: [], isLocal: error instanceof Unreachable }));
     signal.throwIfAborted();
     if (dropsOldHits && !outage()) dropOldHits(result.entries);
     excerpts.read(result.entries, q, signal);
@@ -93,7 +95,8 @@ export function searchScreen(text: string): ScreenSpec {
   };
   const onlyNear = signal(false); // the note would move rows that are there already
   const addButton = h("button", { class: "link", onclick: () => (quickAdd({ list: defaultList(), text: input.value, literal: [], shown: { title: input.value } }), navigate("/")) }, () => t.addInstead(typed()));
-  const none = h("div", { class: "empty", hidden: () => !typed() || order().length > 0 }, h("p", {}, () => (found() ? t.noMatch : t.searching)), addButton);
+  const noneText = (): string => (!found() ? t.searching : found()?.isLocal ? t.onlyLocal : t.noMatch);
+  const none = h("div", { class: "empty", hidden: () => !typed() || order().length > 0 }, h("p", {}, noneText), addButton);
   const hasMore = (): boolean => Boolean(found()?.next) || local().length > order().length;
   const showMore = (): void => {
     maxHits.set(2 * maxHits());
@@ -145,12 +148,19 @@ export function filterScreen(): ScreenSpec {
   const trimmed = () => filterOf(text().trim());
   const withValues = signal(false);
   const { found, errorText } = followFilter(trimmed, () => valuesQuery(withValues()));
-  const hint = (): string => (found()?.isOld ? t.lastAnswer : trimmed() === text().trim() ? t.filterHelp : t.readAs(trimmed()));
+  const offlineHint = (): string => (found()?.isOld ? t.lastAnswer : found()?.isLocal ? t.onlyLocal : "");
+  const hint = (): string => offlineHint() || (trimmed() === text().trim() ? t.filterHelp : t.readAs(trimmed()));
   const saveButton = h("button", { type: "button", class: "link", hidden: () => !trimmed() || errorText() !== "", onclick: () => import("./saved_filters.ts").then((m) => m.toggleSavedFilter(trimmed()), toast) }, () => (savedName(trimmed()) ? t.dropFilter : t.saveFilter));
   const [form, input] = searchField(t.filter, t.filterHint, text, "filter", [saveButton]);
   form.append(h("div", { class: "preview", role: "status" }, h("span", { class: () => (errorText() ? "late" : "") }, () => errorText() || hint())));
-  const order = computed(() => (found()?.entries ?? []).map((e) => findEntry(e.list, e.id)).filter((e) => e !== undefined));
-  rows.append(rowList(computed(() => order().map((e) => ({ e, withList: true }))), rows), h("p", { class: "empty", hidden: () => found() === undefined || order().length > 0 }, t.noFilterMatch), valuesButton(withValues, found));
+  const shownFilter = stable(trimmed);
+  effect(() => {
+    shownFilter();
+    releaseRows(); // they belong to the filter before
+  });
+  const heldKeys = computed(() => new Set([...holds().keys(), ...tappedKeys()]));
+  const order = todosInPlace(() => (found()?.entries ?? []).flatMap((e) => findEntry(e.list, e.id) ?? []), heldKeys);
+  rows.append(rowList(computed(() => order().map((e) => ({ e, withList: true }))), rows), h("p", { class: "empty", hidden: () => !found() || offlineHint() !== "" || order().length > 0 }, t.noFilterMatch), valuesButton(withValues, found));
   input.addEventListener("input", () => navigate("/filter?f=" + encodeURIComponent(input.value), { replace: true }));
   if (!trimmed()) queueMicrotask(() => input.focus()); // a phone's keyboard would cover the results of a saved filter
   const count = (): string => order().length + (found()?.next ? "+" : "");
