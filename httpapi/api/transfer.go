@@ -233,7 +233,7 @@ type ImportLine struct {
 
 	File    string    `json:"file,omitempty"`    // the file of an archive, or the sheet of a workbook
 	List    string    `json:"list,omitempty"`    // set by ImportAll
-	Preview *NewEntry `json:"preview,omitempty"` // the entry as it was read, for the first 20 of a dry run
+	Preview *NewEntry `json:"preview,omitempty"` // the entry as it was read, for the first 20 of each outcome of a dry run
 }
 
 // Values of ImportLine.Did.

@@ -58,17 +58,23 @@ func (r *report) count(did string) *int {
 func (r *report) add(l api.ImportLine) {
 	*r.count(l.Did)++
 	r.lineCount++
-	to := &r.plain
+	if *r.count(l.Did) > maxPreview {
+		l.Preview = nil
+	}
 	if len(l.Remarks) > 0 {
-		to = &r.notable
 		r.withRemarks++
+	}
+
+	to := &r.plain
+	if len(l.Remarks) > 0 || l.Preview != nil {
+		to = &r.notable
 	}
 	if len(*to) < maxReported {
 		*to = append(*to, l)
 	}
 }
 
-// api returns the report as it is sent. If there are too many lines, those with remarks are kept.
+// api returns the report as it is sent. If there are too many lines, those with remarks or a preview are kept.
 func (r *report) api() api.ImportReport {
 	lines := r.notable
 	if room := maxReported - len(lines); room > 0 {

@@ -83,3 +83,23 @@ func TestImportKeepsTheFirstRowOfATableWithoutHeadings(t *testing.T) {
 	b.press("Import 3 to-dos")
 	b.waitText(".import", "Imported: 3 new")
 }
+
+// The only new row of a file is its last, far behind those that a preview has room for.
+func TestPreviewShowsNewRowsFirst(t *testing.T) {
+	t.Parallel()
+	b := open(t, start(t, 1)[0], "/settings/import")
+	b.waitText(".import", "Choose a file")
+	file := "Task,Notes\n"
+	for i := range 25 {
+		file += fmt.Sprintf("Item %d,\n", i)
+	}
+	b.dropFile("Shop.csv", file)
+	b.press("Import 25 to-dos")
+	b.waitText(".import", "Imported: 25 new")
+
+	b.dropFile("Shop.csv", file+"Kiwi,ripe\n")
+	b.waitText(".summary", "1 new, 25 already there")
+	const firstRows = `[...document.querySelectorAll(".read li")].slice(0, 2).map((row) => row.innerText.replace(/\s+/g, " "))`
+	b.expect("first rows", firstRows, "Kiwi ripe new,Item 0 already there")
+	b.saveInAllLooks("preview")
+}

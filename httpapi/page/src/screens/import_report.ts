@@ -12,6 +12,7 @@ import { listTitle } from "../ui/row.ts";
 const text = TEXTS("import");
 
 const maxRemarks = 200; // shown; a report has up to 10,000
+const maxPreview = 20; // rows
 const maxPlaces = 5; // of a repeated remark
 
 export const stored = (r: ImportReport): number => r.added + r.changed + r.left;
@@ -45,7 +46,7 @@ export function receivingLists(r: ImportReport, oneList: boolean, done: boolean)
   );
 }
 
-function previewRow({ preview: e = {}, list }: ImportLine, withList: boolean): HTMLElement {
+function previewRow({ preview: e = {}, list, did }: ImportLine, withList: boolean): HTMLElement {
   const tags = (e.tags ?? []).map((tag) => `#${tag}`);
   const facts = [
     e.done && t.Done,
@@ -58,17 +59,19 @@ function previewRow({ preview: e = {}, list }: ImportLine, withList: boolean): H
     e.section,
   ];
   const notes = e.notes && h("small", { dir: "auto" }, e.notes.length > 120 ? `${e.notes.slice(0, 120)} …` : e.notes);
+  const outcome = h(did === "added" ? "strong" : "span", {}, text.counts[did as keyof typeof text.counts]);
   return h(
     "li",
     {},
     h("div", {}, h("span", { dir: "auto" }, e.title ?? ""), notes || undefined),
-    h("small", {}, facts.filter(Boolean).join(" · ")),
+    h("small", {}, ...facts.filter(Boolean).map((fact) => `${fact} · `), outcome),
   );
 }
 
-/** previewRows shows the first to-dos as they were read. */
+/** previewRows shows the first to-dos as they were read: the new ones, then the changed ones, then the others. */
 export function previewRows(r: ImportReport): HTMLElement[] {
-  const rows = r.lines.filter((line) => line.preview).map((line) => previewRow(line, (r.lists?.length ?? 0) > 1));
+  const lines = Object.keys(text.counts).flatMap((did) => r.lines.filter((line) => line.preview && line.did === did));
+  const rows = lines.slice(0, maxPreview).map((line) => previewRow(line, (r.lists?.length ?? 0) > 1));
   const note = rows.length < stored(r) ? text.firstOf({ n: rows.length, todos: text.todos(stored(r)) }) : "";
   return rows.length
     ? [h("h3", {}, `${text.preview} `, h("small", {}, note)), h("ul", { class: "read" }, ...rows)]
