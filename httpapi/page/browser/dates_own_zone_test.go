@@ -47,7 +47,7 @@ func TestZoneIsOfferedAndChosen(t *testing.T) {
 		b.visit(path)
 	}
 	lastToast := func() string { // its text stays after the toast has gone
-		return b.eval(`[...document.querySelectorAll(".toast span")].map((e) => e.textContent).find((s) => s.includes("moved")) ?? ""`)
+		return b.eval(`[...document.querySelectorAll(".toast span")].map((e) => e.textContent).find((s) => s.includes("time zone")) ?? ""`)
 	}
 	const isOffered = `Boolean(document.querySelector(".zone-offer")?.checkVisibility())`
 
@@ -71,7 +71,7 @@ func TestZoneIsOfferedAndChosen(t *testing.T) {
 	visitFrom("Asia/Tokyo", "/")
 	b.wait(isOffered)
 	b.click(".zone-offer .main")
-	waitFor(t, "1 list moved to Asia/Tokyo.", lastToast)
+	waitFor(t, "Your time zone is Asia/Tokyo.", lastToast)
 	b.wait("!" + isOffered)
 	waitFor(t, "Asia/Tokyo", listZone)
 
@@ -89,7 +89,7 @@ func TestZoneIsOfferedAndChosen(t *testing.T) {
 	waitFor(t, "Asia/Tokyo", listZone)
 	choose()
 	b.press("Change")
-	waitFor(t, "1 list moved to America/Los Angeles.", lastToast)
+	waitFor(t, "Your time zone is America/Los Angeles.", lastToast)
 	b.saveScreenshot("settings")
 	waitFor(t, "America/Los_Angeles", listZone)
 

@@ -273,6 +273,6 @@ func TestSections(t *testing.T) {
 		b.fingerAt(input.DispatchTouchEventTypeTouchMove, 380, y+200) // the edge scrolls the board to its end
 		b.wait(`(rows => rows.scrollLeft + rows.clientWidth > rows.scrollWidth - 2)(document.querySelector(".rows"))`)
 		b.fingerAt(input.DispatchTouchEventTypeTouchEnd)
-		waitFor(t, "board[Next Doing Waiting] Paint:Next Tape: Wire:Doing Roof:<b>Some day Sand:<b>Some day", stored)
+		waitFor(t, "board[Next Doing Waiting] Sand: Paint:Next Tape: Wire:Doing Roof:<b>Some day", stored) // an empty "No section" is last
 	})
 }

@@ -108,7 +108,7 @@ export function nearDay(day: string): string {
 }
 
 /** shortDay is nearDay, or else "15 Jan". */
-export const shortDay = (day: string) => nearDay(day) || dateText(day, { day: "numeric", month: "short", ...yearOption(day, dateLocale === "en-US" ? "numeric" : "2-digit") });
+export const shortDay = (day: string) => nearDay(day) || dateText(day, { day: "numeric", month: "short", ...yearOption(day, /en-GB|de/.test(dateLocale) ? "2-digit" : "numeric") });
 
 /** fullDay is "Fri 18 Dec", for a preview. */
 export const fullDay = (day: string) => format(dateOf(day), { weekday: "short", day: "numeric", month: "short", ...yearOption(day, "numeric") });

@@ -67,7 +67,10 @@ function build(field: AddField): void {
     const text = draft.line.text().trim();
     return text && draft.earlier().get(caseless(text))?.e.done === false ? `${text}: ${words.alreadyThere}` : "";
   };
-  field.submit = () => draft.submit();
+  field.submit = () => {
+    options.pickImplied();
+    draft.submit();
+  };
   field.target = () => ({
     list: draft.list(),
     day: draft.picks().date === undefined ? field.day?.() : draft.picks().date || undefined,

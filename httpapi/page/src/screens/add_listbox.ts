@@ -1,4 +1,4 @@
-// The listbox of the add field. No option is chosen beforehand, so Enter adds the line as it is typed.
+// The listbox of the add field. No option is chosen beforehand, so Enter adds the line as it is typed, unless an option is implied.
 
 import { computed, each, effect, h, type Row, setProp, signal } from "../base/view.ts";
 import { isPhone } from "../ui/dock.ts";
@@ -8,7 +8,10 @@ import { type Option, optionsFor } from "./add_options.ts";
 const words = TEXTS("adding");
 
 /** listbox returns the options of the field while it is open, and makes its input a combobox. */
-export function listbox(draft: Draft, isOpen: () => boolean): { node: HTMLElement; shows(): boolean } {
+export function listbox(
+  draft: Draft,
+  isOpen: () => boolean,
+): { node: HTMLElement; shows(): boolean; pickImplied(): void } {
   const { input } = draft.field;
   const dismissed = signal(false); // by Escape, until the next key
   const activeKey = signal("");
@@ -57,5 +60,12 @@ export function listbox(draft: Draft, isOpen: () => boolean): { node: HTMLElemen
     event.preventDefault();
     event.stopPropagation();
   });
-  return { node, shows };
+  return {
+    node,
+    shows,
+    pickImplied: () =>
+      options()
+        .find((option) => option.isImplied)
+        ?.pick?.(),
+  };
 }

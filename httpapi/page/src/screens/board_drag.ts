@@ -30,6 +30,7 @@ function subtree(items: RowItem[], key: string): RowItem[] {
 
 function sectionAt(view: Sectioned, x: number, y: number): HTMLElement | undefined {
   const all = [...view.node.querySelectorAll<HTMLElement>("section")].filter((section) => section.offsetHeight > 0);
+  if (view.board) all.sort((a, b) => a.offsetLeft - b.offsetLeft);
   const reaches = (box: DOMRect): boolean => (view.board ? x < box.right : y < box.bottom);
   return all.find((section) => reaches(section.getBoundingClientRect())) ?? all.at(-1);
 }

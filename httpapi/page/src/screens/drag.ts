@@ -60,8 +60,8 @@ export function followDrag(start: PointerEvent, drag: Drag): void {
     drag.clear();
     ghost.remove();
     row.classList.remove("dragged");
-    scroller.classList.remove("dragging");
     if (frame && event.type === "pointerup" && scroller.isConnected) drag.drop(x, y);
+    scroller.classList.remove("dragging"); // last, because it may hide the place of the drop
   };
   const options = { signal: listeners.signal };
   addEventListener("pointermove", move, options);

@@ -50,26 +50,28 @@ function ringsByList({ date, time, tz, remind = [] }: Entry): boolean {
   return Boolean(time) || remind.some((one) => one.includes("P"));
 }
 
-/** whatMoves says how many open to-dos a zone would move. */
-function whatMoves(zone: string): string {
-  if (lacksPlanned()) return text.someMove;
+/** whatMoves says how many open to-dos a zone would move. ifAny follows unless there are none. */
+function whatMoves(zone: string, ifAny = ""): string {
+  if (lacksPlanned()) return text.someMove + ifAny;
   const moving = followers().filter((list) => usualName(listZones().get(list.name) ?? "UTC") !== usualName(zone));
-  return text.moves(moving.flatMap((list) => openIn(list.name)).filter(ringsByList).length);
+  const count = moving.flatMap((list) => openIn(list.name)).filter(ringsByList).length;
+  return text.moves(count) + (count > 0 ? ifAny : "");
 }
 
 /** chooseZone asks before it makes a zone the user's own. */
 export async function chooseZone(zone: string): Promise<void> {
-  if (await ask(text.ask(zoneName(zone)), () => whatMoves(zone), text.change)) await moveTo(zone);
+  const shownIn = isElsewhere(zone) ? ` ${text.shownIn({ zone: zoneName(zone), device: zoneName(deviceZone()) })}` : "";
+  if (await ask(text.ask(zoneName(zone)), () => whatMoves(zone, shownIn), text.change)) await moveTo(zone);
   else preferences.set({ ...preferences() }); // the menu shows the stored zone again
 }
 
-/** moveTo makes a zone the user's own, and says how many lists have moved. Another than this device's declines that. */
+/** moveTo makes a zone the user's own. Another than this device's declines that. */
 async function moveTo(zone: string): Promise<void> {
   try {
     const answer = await send<Preferences>("PATCH", "/v1/preferences", { tz: zone });
     declinedZone().set(zone === deviceZone() ? "" : deviceZone());
     preferences.set(answer);
-    toast(text.moved({ n: answer.moved_lists ?? 0, zone: zoneName(zone) }));
+    toast(text.moved(zoneName(zone)));
   } catch (error) {
     preferences.set({ ...preferences() }); // the menu shows the stored zone again
     toast(problemText(error));

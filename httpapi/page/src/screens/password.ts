@@ -88,13 +88,20 @@ export function passwordForm(changed: () => unknown): HTMLElement {
   user.defaultValue = signedInAs(); // for password managers
   const kept = new Set<string>(); // the ticks outlast a refused password
   const endedText = signal("");
+  let hasLostAnswer = false;
+  const explain = (error: unknown): never => {
+    hasLostAnswer ||= error === t.noAnswer;
+    throw hasLostAnswer && error === TEXTS("problems")[".old"] ? t.probablyChanged : error;
+  };
 
   const save = async (): Promise<void> => {
     const { grants } = await requestWithCookie<Grants>("GET", path);
     if (grants.length > 0 && !(await askWhatToKeep(grants, kept))) return;
 
     const keep = grants.map((grant) => grant.id).filter((id) => kept.has(id));
-    const ended = await requestWithCookie<Grants>("PUT", path, { old: old.value, new: next.value, keep });
+    const body = { old: old.value, new: next.value, keep };
+    const ended = await requestWithCookie<Grants>("PUT", path, body, t.noAnswer).catch(explain);
+    hasLostAnswer = false;
     const names = ended.grants.map((grant) => `${grant.name} (${t.kinds[grant.kind]})`);
     endedText.set(names.length > 0 ? t.ended(names.join(", ")) : "");
     form.reset();

@@ -99,6 +99,10 @@ export function targetForm(
     const replacedId = untestedId();
     const notices = targets()?.length === 0 || untested()?.notices;
     const target = { ...targetOf(kind(), form), ...(notices && { notices }) };
+    const isSame = ({ id, kind, address }: Target): boolean =>
+      id !== replacedId && kind === target.kind && address === target.address;
+    if (targets()?.some(isSame)) throw text.sameAddress;
+
     const made = await send<{ id: string; secret?: string }>("POST", "/v1/reminders/targets", target);
     secret.set(made.secret ?? "");
     untestedId.set(made.id);

@@ -28,11 +28,12 @@ export function targetsCard(): HTMLElement {
   effect(() => void (me()?.unconfirmed_targets ? untrack(load).catch(() => {}) : targets.set([])));
 
   const row = (target: Target): HTMLElement => {
+    const name = nameOf(target, targets());
     const button = (kind: string, label: string, method: string, suffix: string): HTMLElement => {
       const change = (): Promise<void> => send(method, `/v1/reminders/targets/${target.id}${suffix}`).then(readPeople);
       const props = {
         class: `btn ${kind}`,
-        "aria-label": `${label}: ${nameOf(target)}`,
+        "aria-label": `${label}: ${name}`,
         onclick: () => job.run(change),
       };
       return h("button", props, label);
@@ -40,7 +41,7 @@ export function targetsCard(): HTMLElement {
     const buttons = [button("main", text.keep, "POST", "/keep"), button("plain", text.remove, "DELETE", "")];
     const added = h("small", {}, text.added(dayAndTime(target.since)));
     const paused = isPaused(target) && h("small", {}, text.changesPaused);
-    return h("div", { class: "target" }, h("b", {}, nameOf(target)), added, paused, ...buttons);
+    return h("div", { class: "target" }, h("b", {}, name), added, paused, ...buttons);
   };
   const rows = h("div");
   each(

@@ -35,11 +35,14 @@ export const byDayHeading = ({ text, href, onclick }: Tab): HTMLElement =>
     h("a", { class: "link", href, onclick }, words.showAs(text)),
   );
 
-/** listMark returns the words that follow the name of a list that is read-only or archived. */
+/** listMark returns the words that follow the name of a list that is read-only, archived, or has a public link. */
 export function listMark(list: string): HTMLElement {
   const text = (): string => {
-    if (lists().get(list)?.may === "read") return ` ${words.readOnly}`;
-    return lists().get(list)?.archived ? ` ${words.archived}` : "";
+    const { may, archived, linked } = lists().get(list) ?? {};
+    const marks = [may === "read" ? words.readOnly : archived && words.archived, linked && words.linked].filter(
+      Boolean,
+    );
+    return marks.length > 0 ? ` ${marks.join(" · ")}` : "";
   };
   return h("small", { class: "archived-mark" }, text);
 }
