@@ -6,8 +6,8 @@ import (
 	"encoding/json"
 	"errors"
 	"math"
-	"time"
 	"strings"
+	"time"
 	"unicode/utf8"
 
 	"todod/httpapi/api"
