@@ -14,12 +14,18 @@ const maxHelp = 100
 
 // layOutHelp makes the help list a command's own flags by group, and fit the terminal if out is one.
 func layOutHelp(root *cobra.Command, out io.Writer) {
-	walkCommands(root, func(cmd *cobra.Command) { cmd.Long = Reflow(cmd.Long, maxHelp) })
 	flagsWidth := maxHelp
 	if columns := Columns(out); columns > 0 {
 		flagsWidth = 0 // pflag would break a line inside a command
 		wrapHelp(root, min(columns, maxHelp))
 	}
+
+	// Reflowing the texts of all commands at the start would take longer than most commands do.
+	printHelp := root.HelpFunc()
+	root.SetHelpFunc(func(cmd *cobra.Command, args []string) {
+		cmd.Long = Reflow(cmd.Long, maxHelp)
+		printHelp(cmd, args)
+	})
 
 	addTemplateFuncs()
 	patch := strings.NewReplacer(

@@ -24,7 +24,7 @@ func manCommand() *cobra.Command {
 			walkCommands(root, func(cmd *cobra.Command) {
 				cmd.Example = strings.TrimRight(cmd.Example, "\n")
 				// Markdown needs four more spaces for a block.
-				cmd.Long = strings.ReplaceAll("\n"+cmp.Or(cmd.Long, cmd.Short+"."), "\n  ", "\n      ")[1:]
+				cmd.Long = strings.ReplaceAll("\n"+cmp.Or(Reflow(cmd.Long, maxHelp), cmd.Short+"."), "\n  ", "\n      ")[1:]
 			})
 
 			name := root.Name()
