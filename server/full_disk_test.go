@@ -248,7 +248,8 @@ func TestDiskWithoutRoomForASecondReplicaIsTight(t *testing.T) {
 }
 
 // The leader's disk is the first to run low, because it writes first.
-func TestLeaderHandsOverOnlyForClearlyMoreRoom(t *testing.T) {
+func TestLeaderHandsOverOnlyForClearlyMoreRoom_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	withDisks(t, 3, func(d *diskSim) {
 		leader := d.leader().id
 		d.fillAndSettle(simReserve + 4<<20)

@@ -13,6 +13,7 @@ import (
 	"sync"
 	"testing"
 
+	"todod/deploy/need"
 	"todod/httpapi/api"
 )
 
@@ -100,7 +101,8 @@ func (e endWatch) Read([]byte) (int, error) {
 	return 0, io.EOF
 }
 
-func TestImportHoldsTheValuesOnce(t *testing.T) {
+func TestImportHoldsTheValuesOnce_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	encoded := base64.StdEncoding.EncodeToString(make([]byte, valueSize))
 	for _, form := range []struct{ head, row, tail string }{
 		{`{"values":[`, `{"key":"%s","bytes":{"base64":"%s"}}`, `]}`},
