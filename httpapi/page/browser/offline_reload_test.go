@@ -77,6 +77,17 @@ const fullDatabaseJS = `IDBObjectStore.prototype.put = () => { throw new DOMExce
 	window.fetch = ((send) => (url, init) => sessionStorage.stalls && init?.headers?.["Idempotency-Key"] ?
 		Promise.reject(new TypeError("stalled")) : send(url, init))(fetch);`
 
+// retypeLine replaces the line of the add field, and does not add it.
+func (b *tab) retypeLine(line string) {
+	b.t.Helper()
+	b.click(addInput)
+	b.eval(query(addInput) + ".select()")
+	b.keys(kb.Delete)
+	if line != "" {
+		b.write(line)
+	}
+}
+
 func TestFullDatabaseLosesNoText(t *testing.T) {
 	t.Parallel()
 	node, ann, b := sharedHome(t)
@@ -101,6 +112,56 @@ func TestFullDatabaseLosesNoText(t *testing.T) {
 		waitStored(t, node, "home", "notes", "Oat drink|<nil>")
 		waitThread(t, node, "home/entries/1", "Two litres")
 		b.wait("!" + fmt.Sprintf(inLocalStorage, "Eggs"))
+	})
+	b.step(t, "a half-typed line", func(t *testing.T) {
+		add(t, node, "bakery", "Rolls") // no saved copy has this list
+		b.visit("/")
+		b.wait(`navigator.serviceWorker.controller && caches.open("page").then((c) => c.keys()).then((all) => all.length > 0)`)
+		b.waitText(".side", "bakery")
+		b.followLink("/list/bakery")
+		b.retypeLine("Buy rye")
+		b.refresh()
+		b.waitValue(addInput, "Buy rye")
+
+		b.retypeLine("Buy oats")
+		b.followLink("/")
+		b.followLink("/list/bakery")
+		b.waitValue(addInput, "Buy oats")
+		b.retypeLine("")
+		b.expect("drafts of lines", fmt.Sprintf(inLocalStorage, "Buy"), "false")
+	})
+	b.step(t, "the two lines of 0.14.0", func(*testing.T) {
+		b.followLink("/")
+		b.retypeLine("Pattern")
+		id := b.eval(`fetch("/v1/lists", {headers: {Prefer: "list-ids"}}).then((r) => r.json())
+			.then(({lists}) => lists.find((l) => l.name === "bakery").id)`)
+		b.eval(fmt.Sprintf(`((prefix) => {
+			localStorage[prefix + "add bakery"] = JSON.stringify({text: "Older", at: Date.now() - 2000});
+			localStorage[prefix + "add %s"] = JSON.stringify({text: "Newer", at: Date.now() - 1000});
+		})(%s.find((key) => localStorage[key].includes("Pattern")).replace(/ add.*/, " "))`, id, draftKeysJS))
+		b.visit("/list/bakery")
+		b.waitValue(addInput, "Newer")
+		b.expect("the older line", fmt.Sprintf(inLocalStorage, "Older"), "false")
+	})
+	b.step(t, "the line of a renamed list", func(t *testing.T) {
+		add(t, node, "shop", "Salt")
+		b.visit("/list/shop")
+		b.retypeLine("Pepper")
+		b.visit("/docs")
+		call(t, node, "PATCH", "/v1/lists/shop", object{"name": "store"})
+		b.visit("/list/store")
+		b.waitValue(addInput, "Pepper")
+	})
+	b.step(t, "the chosen list of a line", func(t *testing.T) {
+		add(t, node, "work", "Report")
+		b.visit("/")
+		b.retypeLine("Call Ann")
+		b.waitText(".side", "work")
+		b.pick(".chip.to select", "work")
+		b.waitText(".chip.to > bdi", "work")
+		b.refresh()
+		b.refresh()
+		b.waitText(".chip.to > bdi", "work")
 	})
 	b.step(t, "signing out", func(*testing.T) {
 		b.visit("/list/home")

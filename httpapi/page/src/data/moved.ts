@@ -1,10 +1,9 @@
 // Recognises a to-do after a move to another list, where it has another id.
 
-import { draftPrefix } from "../base/storage.ts";
 import type { Entry } from "../base/types.ts";
 import { untrack } from "../base/view.ts";
 import { entries } from "./changes.ts";
-import { draftKey, keepTyped, memory, readDraft } from "./drafts.ts";
+import { draftKey, draftKeys, keepTyped, readDraft } from "./drafts.ts";
 import { targetOf } from "./outbox.ts";
 
 /** firstName returns the uid of a to-do, or else its first id. A move gives it a uid that begins with that id. */
@@ -16,16 +15,6 @@ const markOf = (e: Entry): string => `${firstName(e)} ${e.created ?? ""}`;
 /** findMoved returns a to-do that has just left its list, if the page has it in another. */
 export function findMoved(left: Entry): Entry | undefined {
   return entries().find((e) => e.uid && e.title === left.title && e.rev > left.rev && markOf(e) === markOf(left));
-}
-
-/** draftKeys returns the keys of the user's drafts. */
-function draftKeys(): string[] {
-  try {
-    const saved = Object.keys(localStorage).filter((key) => key.startsWith(draftPrefix()));
-    return [...memory.keys(), ...saved.map((key) => key.slice(draftPrefix().length))];
-  } catch {
-    return [...memory.keys()];
-  }
 }
 
 /** ownDraftKey is draftKey, unless a to-do that had the same id before a restore has left its draft there. */

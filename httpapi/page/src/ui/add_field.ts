@@ -4,7 +4,7 @@ import { t } from "../base/messages.ts";
 import type { Entry } from "../base/types.ts";
 import { flush, h, icon, onCleanup, type Signal } from "../base/view.ts";
 import { quickAdd } from "../data/changes.ts";
-import { keepTyped, listDraftKey } from "../data/drafts.ts";
+import { keepLine } from "../data/drafts.ts";
 import { orderedLists, todoLists } from "../data/preferences.ts";
 import { showsCalendar } from "../data/route.ts";
 import { usualList } from "../data/usual_list.ts";
@@ -51,7 +51,7 @@ export function addField(opt: Options = {}): HTMLElement {
   const placeholder = (): string => (opt.list ? t.addTo(opt.section?.() || listTitle(opt.list)) : t.add);
   const props = { class: "draft", enterkeyhint: "done", autocomplete: "off", "aria-label": t.add, placeholder };
   const input = h("input", props);
-  const dropDraft = keepTyped(input, listDraftKey("add", opt.list));
+  keepLine(input, opt.list ?? "");
   const onsubmit = (event: Event): void => {
     event.preventDefault();
     field.submit();
@@ -68,7 +68,7 @@ export function addField(opt: Options = {}): HTMLElement {
       const isDayChosen = showsCalendar();
       if (text) quickAdd({ list, day, isDayChosen, section, text, literal: [], shown: { title: text, date: day } });
       input.value = "";
-      dropDraft();
+      input.dispatchEvent(new Event("input")); // drops the draft
     },
   };
   const left = new AbortController();
