@@ -285,7 +285,7 @@ func TestHiddenTabsCloseTheirStreams(t *testing.T) {
 
 const fullLocalStorageJS = `void (Storage.prototype.setItem = () => { throw new DOMException("", "QuotaExceededError") })`
 
-// If the browser can store queued changes nowhere, the page warns. It still sends them once it is online.
+// If the browser can store typed text and queued changes nowhere, the page warns. It still sends them once it is online.
 func TestStorageQuotaExceeded(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
@@ -295,14 +295,25 @@ func TestStorageQuotaExceeded(t *testing.T) {
 	devTools(b, storage.OverrideQuotaForOrigin, storage.OverrideQuotaForOriginParams{Origin: b.url, QuotaSize: &quota})
 	b.visit("/list/home")
 	b.waitRows("Milk")
-	b.setOffline(true)
+	b.wait(query(".arrivals"))
 	b.eval(fullLocalStorageJS)
 	b.goToAddField()
 	b.write("Bread")
-	b.keys(kb.Enter)
+	const asksBeforeLeaving = `!dispatchEvent(new Event("beforeunload", {cancelable: true}))`
 	b.waitText(".toast.off.on", "This browser has no room left")
+	b.wait(asksBeforeLeaving)
+	b.saveInAllLooks("typed")
+
+	b.setOffline(true)
+	b.keys(kb.Enter)
+	b.waitRows("Milk", "Bread")
+	b.waitText(".toast.off.on", "This browser has no room left")
+	b.wait(asksBeforeLeaving)
+
 	b.setOffline(false)
 	waitFor(t, "Milk|Bread", func() string { return stored(t, node, "home", "title") })
+	b.wait("!" + query(".toast.off.on"))
+	b.wait("!" + asksBeforeLeaving)
 }
 
 // A new to-do that the node refuses can be retried. Here its parent is deleted while it is queued.

@@ -1,9 +1,9 @@
 // Text that was typed and is not saved yet. It belongs to the user, and outlives closing the app and the end of the session.
 // localStorage writes at once, which matters when a phone closes the app. Signing out deletes the drafts.
 
-import { deleteDrafts, draftPrefix, localKeys } from "../base/storage.ts";
+import { deleteDrafts, draftPrefix, localKeys, storageProblem } from "../base/storage.ts";
 import type { Entry, Fields } from "../base/types.ts";
-import { effect, stable, untrack } from "../base/view.ts";
+import { effect, type Signal, signal, stable, untrack } from "../base/view.ts";
 import { signedInAs } from "./session.ts";
 import { lists } from "./store.ts";
 
@@ -16,6 +16,7 @@ export interface Draft {
   list?: string; // of a new to-do: the id of the chosen list
   listName?: string; // its name, for a page that starts without lists
   idKey?: string; // of an add field: the field and the id of its list, which outlast a rename
+  isHint?: boolean; // the user has not typed it, so its loss needs no warning
   at?: number; // when it was saved, in ms since 1970
 }
 
@@ -34,6 +35,9 @@ export function draftKey(field: string, e: Entry): string {
 /** The drafts that localStorage did not take, because it is blocked or full. */
 const memory: Map<string, Draft | undefined> = new Map();
 
+/** A sentence that says why typed text is only in memory, or "". */
+export const draftError: Signal<string> = signal("");
+
 /** draftKeys returns the keys of the user's drafts. */
 export function draftKeys(): string[] {
   const saved = localKeys(draftPrefix()).map((key) => key.slice(draftPrefix().length));
@@ -51,15 +55,18 @@ export function readDraft(key: string): Draft | undefined {
 
 /** writeDraft saves a draft, or removes it. */
 export function writeDraft(key: string, draft?: Draft): void {
+  let problem = untrack(draftError);
   memory.set(key, draft);
   try {
     sessionStorage.removeItem(keyInTab(key));
     if (draft) localStorage.setItem(draftPrefix() + key, JSON.stringify({ at: Date.now(), ...draft }));
     else localStorage.removeItem(draftPrefix() + key);
     memory.delete(key); // another tab may send it
-  } catch {
-    // It stays in memory.
+  } catch (error) {
+    problem = storageProblem(error); // it stays in memory
   }
+  const hasUnsavedText = [...memory.values()].some((unsaved) => unsaved && !unsaved.isHint);
+  draftError.set(hasUnsavedText ? problem : "");
 }
 
 /** deleteOldDrafts deletes the drafts that nobody has touched for maxAge. */

@@ -10,7 +10,7 @@ const keyOf = (e: Entry): string => draftKey("supplied", e);
 
 /** setSuppliedDay remembers the supplied date of a to-do. Without a date, it forgets the earlier one. */
 export function setSuppliedDay(e: Entry, date?: string): void {
-  writeDraft(keyOf(e), date ? { text: date, base: e.completed } : undefined);
+  writeDraft(keyOf(e), date ? { text: date, base: e.completed, isHint: true } : undefined);
 }
 
 /** isNewYearly reports whether a yearly repeat was never ticked, and still has the day of its creation. */

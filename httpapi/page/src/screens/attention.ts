@@ -26,6 +26,7 @@ import { showReminderCards } from "./reminder_card.ts";
 import { offerRowButtons } from "./row_buttons.ts";
 import { guardTaps } from "./second_tap.ts";
 import { showUnconfirmedTargets } from "./unconfirmed_targets.ts";
+import { askBeforeLosingText } from "./unload_question.ts";
 
 /** needsSteps reports whether the user is a newcomer, or has a default reminder that no target gets. */
 async function needsSteps(): Promise<boolean> {
@@ -60,6 +61,7 @@ export function speakUp(followers: ((item: Item) => void)[]): void {
   void endMinorities();
   void loadRings().then(ringEndedSnoozes);
   saveLeftNotes();
+  askBeforeLosingText();
   void until(() => ringing().length > 0).then(showReminderCards);
   void until(() => Boolean(preferences().targets_lost)).then(showLostTargets);
   forgetDeclinedZone();

@@ -6,6 +6,7 @@ import type { InitialData } from "../base/types.ts";
 import { pending } from "../data/changes.ts";
 import { writesUnderWay } from "../data/client.ts";
 import { unsentComments } from "../data/comment_counts.ts";
+import { draftError } from "../data/drafts.ts";
 import { route } from "../data/route.ts";
 import { isSelecting } from "../ui/actions.ts";
 
@@ -25,7 +26,7 @@ export const reloadAnew = (): Promise<void> =>
 /** isBusy reports whether something is typed, picked or sent. Files are picked, and secrets shown once, in to-dos, dialogs and settings. */
 function isBusy(): boolean {
   const fields = [...document.querySelectorAll<HTMLInputElement>("input:not([type=checkbox]), textarea")];
-  const typed = fields.some((field) => field.value || field === document.activeElement);
+  const typed = draftError() || fields.some((field) => field.value || field === document.activeElement);
   const picked = isSelecting() || route().open || document.querySelector("dialog[open], .handover");
   const sent = pending().length + unsentComments() + writesUnderWay > 0 || storageError();
   return Boolean(typed || picked || sent) || /settings|account/.test(route().view);

@@ -7,6 +7,7 @@ import { h, icon } from "../base/view.ts";
 import { pending } from "../data/changes.ts";
 import { nodeName, outage, signInAt } from "../data/client.ts";
 import { unsentComments } from "../data/comment_counts.ts";
+import { draftError } from "../data/drafts.ts";
 import { maxEntries } from "../data/row_limit.ts";
 import { currentAt } from "../data/snapshots.ts";
 import { connected, isOutOfDate } from "../data/stream.ts";
@@ -23,6 +24,7 @@ function age(): string {
 function warning(): string {
   const waiting = pendingLongerThan(1000) ? pending().length : 0;
   if (storageError() && waiting + unsentComments()) return storageError();
+  if (draftError()) return draftError();
   const all = members().length;
   if (outage() === "minority") return t.minority({ needed: Math.floor(all / 2) + 1, all });
   const cannotSave = outage() === "offline" || isOutOfDate();
