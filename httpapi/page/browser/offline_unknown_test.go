@@ -64,6 +64,30 @@ func TestOfflineScreensClaimNothing(t *testing.T) {
 	})
 }
 
+// Others may have filled a screen since the device last saw it empty.
+func TestEmptyScreensSpeakOfTheDeviceOffline(t *testing.T) {
+	t.Parallel()
+	_, ann, b := sharedHome(t)
+	ann.end()
+	b.visit("/news")
+	b.waitText(".news", "No news.")
+	b.followLink("/trash")
+	b.waitText(".rows", "Empty.")
+	b.cutOff()
+	b.waitText(".toast.off.on", "No connection")
+
+	for _, path := range []string{"/trash", "/news", "/mine", "/upcoming", "/list/home", "/list/ann%2Fgarden", "/"} {
+		b.step(t, path, func(*testing.T) {
+			if path != "/trash" {
+				b.followLink(path)
+			}
+			b.advance(attemptsEnd)
+			b.wait(`document.querySelector("main .rows").innerText.includes("This device has nothing")`)
+			b.saveInAllLooks("empty")
+		})
+	}
+}
+
 // A device whose database is gone knows neither to-dos nor news.
 func TestOfflineStartWithoutACopyClaimsNothing(t *testing.T) {
 	t.Parallel()

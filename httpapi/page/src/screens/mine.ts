@@ -9,6 +9,7 @@ import { assigneeOf } from "../data/people.ts";
 import { signedInAs } from "../data/session.ts";
 import { lacksPlanned } from "../data/store.ts";
 import { lacksCopy } from "../data/sync.ts";
+import { unlessOffline } from "../ui/offline_strip.ts";
 import type { RowItem } from "../ui/row.ts";
 import { emptyState, type ScreenSpec, scroller, section } from "../ui/screen.ts";
 
@@ -36,7 +37,7 @@ export function mineScreen(): ScreenSpec {
   });
   const nothing = emptyState(
     () => mine().length > 0 || lacksPlanned() || lacksCopy(),
-    () => text.nothing,
+    () => unlessOffline(text.nothing),
   );
   rows.append(...sections, nothing);
   return {

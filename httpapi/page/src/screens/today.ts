@@ -17,6 +17,7 @@ import { lacksCopy } from "../data/sync.ts";
 import { addField } from "../ui/add_field.ts";
 import { avatars } from "../ui/avatar.ts";
 import { isPhone, todayCards } from "../ui/dock.ts";
+import { isOffline } from "../ui/offline_strip.ts";
 import type { RowItem } from "../ui/row.ts";
 import { fold, type ScreenSpec, scroller, section } from "../ui/screen.ts";
 import { toast } from "../ui/toast.ts";
@@ -34,8 +35,11 @@ const asRow = (e: Entry): RowItem => ({ e, withList: true, byTime: due(e).day ==
 
 function allDone(hasDue: () => boolean, hasDone: () => boolean): HTMLElement {
   const tomorrow = computed(() => countOpen((byDay().get(addDays(today(), 1)) ?? []).filter(isMine)));
-  const heading = (): string =>
-    !signedInAs() ? text.nothingLeft : hasDone() ? text.nothingLeftForYou : text.nothingDue;
+  const heading = (): string => {
+    if (isOffline()) return text.nothingHere;
+    if (!signedInAs()) return text.nothingLeft;
+    return hasDone() ? text.nothingLeftForYou : text.nothingDue;
+  };
   const next = h(
     "p",
     { hidden: () => tomorrow() === 0 },

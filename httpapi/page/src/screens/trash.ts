@@ -1,12 +1,12 @@
 // The trash screen: lists and to-dos that were deleted, newest first.
 
 import { computed, effect, h, signal } from "../base/view.ts";
-import { outage } from "../data/client.ts";
 import { returnToPlace } from "../data/former_place.ts";
 import { getUpTo } from "../data/pages.ts";
 import { editEntries, entries, pendingDeletions } from "../data/changes.ts";
 import { onRefresh } from "../data/refresh.ts";
 import { withDescendants } from "../data/undone.ts";
+import { isOffline, unlessOffline } from "../ui/offline_strip.ts";
 import { listDot, listTitle } from "../ui/row.ts";
 import { commentCount } from "../ui/row_texts.ts";
 import { type ScreenSpec, emptyState, scroller } from "../ui/screen.ts";
@@ -91,8 +91,7 @@ export function screen(): ScreenSpec {
   const empty = () => import("./empty_trash.ts").then((m) => m.emptyTrash(load, withValues())).catch((error) => toast(String(error)));
   rows.append(h("p", { class: "more trash-tools", hidden: () => deleted().length === 0 && !trash()?.length }, h("button", { class: "link", onclick: empty }, text.empty)));
   const shownLists = (): List[] => [...pendingListDeletions(), ...deleted()];
-  rows.append(deletedListRows(shownLists), list, emptyState(() => shownLists().length > 0 || !trash() || shownRows().length > 0 || hasOlder(), () => text.none));
-  const isOffline = (): boolean => outage() === "offline";
+  rows.append(deletedListRows(shownLists), list, emptyState(() => shownLists().length > 0 || !trash() || shownRows().length > 0 || hasOlder(), () => unlessOffline(text.none)));
   const older = h("button", { class: "link", onclick: loadOlder }, text.older);
   rows.append(h("p", { class: "trash-older", hidden: () => !hasOlder() || isOffline() }, older));
   rows.append(valuesButton(withValues, trash));

@@ -9,6 +9,7 @@ import { byDay, byTime, countUpcoming } from "../data/listed.ts";
 import { fullyLoaded, lacksPlanned } from "../data/store.ts";
 import { addField } from "../ui/add_field.ts";
 import { budgetOf } from "../ui/budget.ts";
+import { unlessOffline } from "../ui/offline_strip.ts";
 import { emptyState, renderKeyed, type ScreenSpec, scroller, section, type Tab } from "../ui/screen.ts";
 import { toast } from "../ui/toast.ts";
 
@@ -107,7 +108,7 @@ function comingDays(rows: HTMLElement): Pick<ScreenSpec, "field" | "order"> {
   const hasDays = (): boolean => sections().size > 0 || !fullyLoaded() || lacksPlanned();
   rows.append(
     dayList(rows),
-    emptyState(hasDays, () => t.nothingDated),
+    emptyState(hasDays, () => unlessOffline(t.nothingDated)),
   );
   return {
     field: addField({ day: () => addDays(today(), 1) }),

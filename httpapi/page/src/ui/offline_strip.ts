@@ -21,14 +21,19 @@ function age(): string {
   return currentAt() ? ` ${t.asOf({ day: dayText(dayAt(at.toISOString())), time: timeOf(at) })}` : "";
 }
 
+/** isOffline reports whether no node with the cluster's present data answers. */
+export const isOffline = (): boolean => outage() === "offline" || isOutOfDate();
+
+/** unlessOffline returns a claim that there is nothing. Offline, it returns a text that speaks only of the device. */
+export const unlessOffline = (claim: string): string => (isOffline() ? TEXTS("queue").nothingHere : claim);
+
 function warning(): string {
   const waiting = pendingLongerThan(1000) ? pending().length : 0;
   if (storageError() && waiting + unsentComments()) return storageError();
   if (draftError()) return draftError();
   const all = members().length;
   if (outage() === "minority") return t.minority({ needed: Math.floor(all / 2) + 1, all });
-  const cannotSave = outage() === "offline" || isOutOfDate();
-  return cannotSave ? t.offline(waiting + unsentComments()) + age() : "";
+  return isOffline() ? t.offline(waiting + unsentComments()) + age() : "";
 }
 
 export function offlineStrip(lacksRows?: () => boolean): HTMLElement {
