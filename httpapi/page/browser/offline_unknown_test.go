@@ -35,6 +35,7 @@ func TestOfflineScreensClaimNothing(t *testing.T) {
 		{"search", "/search?q=leaks", onlyHere, ""},
 		{"tag", "/filter?f=!done%20%26%20%23shop", onlyHere, "Milk"},
 		{"values", "/list/config", needsConnection, ""},
+		{"typed tag", "/filter?f=%23shop", onlyHere, "Milk"},
 		{"Done", "/list/home?by=done", needsConnection, ""},
 	} {
 		b.step(t, s.name, func(*testing.T) {
@@ -82,7 +83,7 @@ func TestEmptyScreensSpeakOfTheDeviceOffline(t *testing.T) {
 				b.followLink(path)
 			}
 			b.advance(attemptsEnd)
-			b.wait(`document.querySelector("main .rows").innerText.includes("This device has nothing")`)
+			b.waitText("main .rows", "This device has nothing")
 			b.saveInAllLooks("empty")
 		})
 	}

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { exceedsLimits, tagsIn, withTags } from "../src/data/tags.ts";
+import { exceedsLimits, tagFilter, tagsIn, withTags } from "../src/data/tags.ts";
 
 test("tagsIn", () => {
   assert.deepEqual(tagsIn(" #shop,urgent  #call shop"), ["call", "shop", "urgent"]);
@@ -16,4 +16,20 @@ test("exceedsLimits", () => {
   assert.equal(exceedsLimits([...numbered(31), "🙂".repeat(64)]), false);
   assert.equal(exceedsLimits(numbered(33)), true);
   assert.equal(exceedsLimits(["a".repeat(65)]), true);
+});
+
+test("tagFilter", () => {
+  const todos = [
+    { title: "Milk", done: false, tags: ["Shop"] },
+    { title: "Nails", done: false, tags: ["shop", "tools"] },
+    { title: "Salt", done: true, tags: ["shop"] },
+    { title: "Boiler", done: false },
+  ];
+  const found = (filter: string) => todos.filter(tagFilter(filter)!).map((e) => e.title);
+  assert.deepEqual(found("#SHOP"), ["Milk", "Nails", "Salt"]);
+  assert.deepEqual(found("!done & #shop"), ["Milk", "Nails"]);
+  assert.deepEqual(found("#shop open&#tools"), ["Nails"]);
+
+  for (const other of ["open", "#", "!#shop", "#shop | #tools", "#shop|#tools", "#shop p1", '#"next week"', "#shop &"])
+    assert.equal(tagFilter(other), undefined, other);
 });

@@ -11,6 +11,7 @@ import { preferences } from "./preferences.ts";
 import { problemText } from "./problems.ts";
 import { onRefresh } from "./refresh.ts";
 import { putEntry, storedEntries, storedEntry } from "./store.ts";
+import { tagFilter } from "./tags.ts";
 
 const typingPause = 150; // ms
 const maxRows = 500; // of a filter
@@ -92,9 +93,8 @@ export function followFilter(filter: () => string, more: () => Record<string, st
   };
   const recall = async (text: string, error: unknown): Promise<SearchResult> => {
     if (!(error instanceof Unreachable)) throw error;
-    const tag = /^!done & #([^\s&|()]+)$/.exec(text)?.[1].toLowerCase(); // a click on a tag opens this filter
-    const isTagged = (e: Entry): unknown => !e.done && e.tags?.some((own) => own.toLowerCase() === tag);
-    if (tag) return { entries: byTime(storedEntries().filter(isTagged)).slice(0, maxRows), isLocal: true };
+    const isTagged = tagFilter(text);
+    if (isTagged) return { entries: byTime(storedEntries().filter(isTagged)).slice(0, maxRows), isLocal: true };
 
     const answer = last?.[0] === text ? last[1] : await dbGet<Answer>("picture", `filter ${text}`);
     if (!answer) throw error;

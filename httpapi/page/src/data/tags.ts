@@ -1,5 +1,7 @@
 // The rules of typed tags as pure functions.
 
+import type { Entry } from "../base/types.ts";
+
 const maxTags = 32; // of a to-do
 const maxTagLength = 64; // code points
 
@@ -7,6 +9,19 @@ const maxTagLength = 64; // code points
 export function tagsIn(text: string): string[] {
   const typed = text.split(/[\s,]+/).map((tag) => tag.replace(/^#/, ""));
   return [...new Set(typed.filter(Boolean))].sort();
+}
+
+/** tagFilter returns the test for a filter that only joins tags, "open" and "!done" by "and". For others it returns undefined. */
+export function tagFilter(filter: string): ((e: Pick<Entry, "done" | "tags">) => boolean) | undefined {
+  const terms = filter.toLowerCase().split(/\s*&\s*|\s+/);
+  const tags = terms.filter((term) => term !== "open" && term !== "!done");
+  if (tags.length === 0 || !tags.every((tag) => /^#[^|()"]+$/.test(tag))) return undefined;
+
+  const wantsOpen = tags.length < terms.length;
+  return (e) => {
+    if (wantsOpen && e.done) return false;
+    return tags.every((tag) => e.tags?.some((own) => `#${own.toLowerCase()}` === tag));
+  };
 }
 
 /** exceedsLimits reports whether a node would refuse the tags of a to-do. */
