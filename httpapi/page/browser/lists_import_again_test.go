@@ -87,7 +87,8 @@ func TestImportKeepsTheFirstRowOfATableWithoutHeadings(t *testing.T) {
 // The only new row of a file is its last, far behind those that a preview has room for.
 func TestPreviewShowsNewRowsFirst(t *testing.T) {
 	t.Parallel()
-	b := open(t, start(t, 1)[0], "/settings/import")
+	node := start(t, 1)[0]
+	b := open(t, node, "/settings/import")
 	b.waitText(".import", "Choose a file")
 	file := "Task,Notes\n"
 	for i := range 25 {
@@ -96,10 +97,11 @@ func TestPreviewShowsNewRowsFirst(t *testing.T) {
 	b.dropFile("Shop.csv", file)
 	b.press("Import 25 to-dos")
 	b.waitText(".import", "Imported: 25 new")
+	call(t, node, "DELETE", "/v1/lists/Shop/entries/1", nil) // its label must be true in the trash too
 
 	b.dropFile("Shop.csv", file+"Kiwi,ripe\n")
-	b.waitText(".summary", "1 new, 25 already there")
+	b.waitText(".summary", "1 new, 25 unchanged")
 	const firstRows = `[...document.querySelectorAll(".read li")].slice(0, 2).map((row) => row.innerText.replace(/\s+/g, " "))`
-	b.expect("first rows", firstRows, "Kiwi ripe new,Item 0 already there")
+	b.expect("first rows", firstRows, "Kiwi ripe new,Item 0 unchanged")
 	b.saveInAllLooks("preview")
 }

@@ -17,7 +17,7 @@ const maxPlaces = 5; // of a repeated remark
 
 export const stored = (r: ImportReport): number => r.added + r.changed + r.left;
 
-/** counts is "12 new, 3 already there". */
+/** counts is "12 new, 3 unchanged". */
 export function counts(r: ImportReport): string {
   const names = Object.entries(text.counts) as [keyof typeof text.counts, string][];
   const parts = names.filter(([name]) => r[name]).map(([name, word]) => `${r[name].toLocaleString(language)} ${word}`);
