@@ -115,6 +115,12 @@ func TestFormsKeepTheirLists(t *testing.T) {
 	eve.wait(`!/house|diary/.test(document.querySelector(".side").innerText)`)
 	eve.expect("a deleted list", ticked, "house")
 	eve.expect("the list of a feed", query(`[name="feed-list"]`)+".value", "diary")
+
+	eve.click(`.list-choice [value="ann/garden"]`)
+	ann.send("DELETE", "/v1/lists/garden/shares/eve", "")
+	eve.wait(`!/garden/.test(document.querySelector(".side").innerText)`)
+	eve.retype(`form:has(.list-choice) > input`, "my phone")
+	eve.wait(`/You no longer have these lists: (house, garden|garden, house)\./.test(document.querySelector("main").innerText)`)
 	eve.saveInAllLooks("token")
 }
 

@@ -38,6 +38,7 @@ func tapScreens(hookURL string) []tapScreen {
 	}
 	plain := []string{"POST " + entries + ` {"title":"TITLE"}`}
 	ticked := []string{"POST " + entries + fmt.Sprintf(` {"title":"TITLE","date":%q,"done":true}`, day(0))}
+	tickedPlain := []string{"POST " + entries + ` {"title":"TITLE","done":true}`}
 	deleted := append(dueIn(0), "DELETE "+entries+"/ID ")
 	snoozed := append(dueIn(0), "PUT "+entries+fmt.Sprintf(`/ID/snooze {"until":%q}`, day(3)+"T12:00:00Z"))
 	deletedLists := []string{`POST /v1/lists {"name":"TITLE"}`, "DELETE /v1/lists/TITLE "}
@@ -56,7 +57,7 @@ func tapScreens(hookURL string) []tapScreen {
 		{"list", "/list/LIST", plain, asItIs, box, open},
 		{"board", "/list/LIST?by=board", plain, asItIs, box, open},
 		{"by day", "/list/LIST?by=day", dueIn(1), asItIs, box, open},
-		{"Done", "/list/LIST?by=done", ticked, asItIs, box, done},
+		{"Done", "/list/LIST?by=done", tickedPlain, asItIs, box, done},
 		{"fold of a list", "/list/LIST", ticked, unfold, box, done},
 		{"Today", "/", dueIn(0), asItIs, box, open},
 		{"fold of Today", "/", ticked, unfold, box, done},
@@ -77,6 +78,12 @@ func tapScreens(hookURL string) []tapScreen {
 // controlJS finds the control in the row with a title.
 const controlJS = `[...document.querySelectorAll("main li, dialog li")].filter((row) => row.checkVisibility() &&
 	(row.textContent + row.querySelector("input")?.value).includes(%q)).map((row) => row.querySelector(%q)).findLast(Boolean)`
+
+// unevenTitlesJS finds the titles of tapped rows without facts whose middle is not that of their box.
+const unevenTitlesJS = `[...document.querySelectorAll(".row.tapped .content:not([data-note]):has(.meta:empty) > a")].filter((title) => {
+	const middle = (node) => node.getBoundingClientRect().y + node.getBoundingClientRect().height / 2;
+	return Math.abs(middle(title) - middle(title.closest(".row").querySelector(".tick b"))) > 2;
+}).map((title) => title.textContent)`
 
 // tapQuickly taps three of four rows where they stood at first, and returns the title of the fourth.
 // It taps a button once or twice. A box would take a second tap as the opposite of the first.
@@ -113,6 +120,7 @@ func (b *tab) tapQuickly(s tapScreen, titles []string, random *rand.Rand, tap fu
 			}
 		}
 	}
+	b.expect("titles that are not level with their boxes", unevenTitlesJS, "")
 	b.saveInAllLooks("tapped")
 	return titles[order[3]]
 }

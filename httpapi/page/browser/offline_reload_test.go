@@ -11,15 +11,21 @@ import (
 func TestSnoozeThatEndedMeanwhileShowsItsCard(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
-	addItems(t, node, "home", []object{{"title": "Bins"}, {"title": "Later"}, {"title": "Moved"}})
+	addItems(t, node, "home", []object{{"title": "Bins"}, {"title": "Later"}, {"title": "Moved"}, {"title": "Taxes"}})
 	snooze := func(id string, d time.Duration) {
 		call(t, node, "PUT", "/v1/lists/home/entries/"+id+"/snooze", object{"until": time.Now().Add(d).Format(time.RFC3339)})
 	}
 	snooze("1", time.Hour)
 	snooze("2", 3*time.Hour)
 	snooze("3", time.Hour)
+	snooze("4", time.Hour)
 	b := open(t, node, "/settings/reminders")
 	b.waitText(".snoozes", "Bins")
+	b.step(t, "a cancelled snooze is named", func(*testing.T) {
+		b.click(`.snoozes [aria-label="End: Taxes"]`)
+		b.waitToast("Snooze cancelled: Taxes")
+		b.saveInAllLooks("cancelled")
+	})
 	b.visit("/docs")
 
 	// The node deletes a snooze at its end. Only the browser's clock can be set forward, so the test does that for it.

@@ -10,7 +10,7 @@ import { problemText } from "../data/problems.ts";
 import { onRefresh } from "../data/refresh.ts";
 import { entryPath } from "../data/route.ts";
 import { signedInAs } from "../data/session.ts";
-import { snoozes } from "../data/snoozes.ts";
+import { type Snooze, snoozes } from "../data/snoozes.ts";
 import { muted, offerNotifications, readReminders } from "../ui/reminders.ts";
 import { listTitle } from "../ui/row.ts";
 import { sheet } from "../ui/sheet.ts";
@@ -44,13 +44,13 @@ export const snoozedText = (until: string): string =>
   (signedInAs() ? text.snoozedUntil : text.snoozedForAll)(reminderText(until));
 
 /** snooze reminds the user of a to-do in an hour, or with on = false ends that. */
-export async function snooze({ list, id }: { list: string; id: number }, on: boolean): Promise<void> {
+export async function snooze({ list, id, title }: Omit<Snooze, "until">, on: boolean): Promise<void> {
   const until = new Date(Math.floor(Date.now() / 1000) * 1000 + hour).toISOString();
   if (on) offerNotifications();
   try {
     await send(on ? "PUT" : "DELETE", `${listRoute(list)}/entries/${id}/snooze`, on ? { until } : undefined);
     await readReminders(fresh);
-    toast(on ? snoozedText(until) : text.ended);
+    toast(on ? snoozedText(until) : text.ended(title));
   } catch (error) {
     complain(error);
   }

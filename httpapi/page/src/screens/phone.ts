@@ -3,7 +3,9 @@
 import { type Child, h, type Signal, signal } from "../base/view.ts";
 import { todoLists } from "../data/preferences.ts";
 import { requestWithCookie, signedInAs } from "../data/session.ts";
+import { storedLists } from "../data/store.ts";
 import { clusterURL, ownAuthority, readCluster } from "../ui/cluster.ts";
+import { listTitle } from "../ui/row.ts";
 import { renderKeyed, type ScreenSpec } from "../ui/screen.ts";
 import { copyable, isLocal, qrCode } from "./copy.ts";
 import { onlyReads, readCredentials } from "./credentials.ts";
@@ -56,6 +58,9 @@ function appSection(): HTMLElement {
     const lists = chosenLists(form);
     const body = { name: name.value.trim(), read_only: readOnly.checked, ...(lists.length > 0 && { lists }) };
     if (!body.name || new Blob([body.name]).size > maxTokenName) throw t.tokenName;
+    const gone = lists.filter((list) => !storedLists().has(list));
+    if (gone.length > 0) throw t.listsGone(gone.map(listTitle).join(", "));
+
     const made = await requestWithCookie<{ id: string; token: string }>("POST", "/v1/tokens", body);
     shownID = made.id;
     token.set(made.token);
