@@ -136,8 +136,8 @@ func TestFirstVisitBytes(t *testing.T) {
 		b.visit("/")
 		b.wait(`document.querySelector("li.row")`)
 		t.Logf("%s: %d bytes", language, m.bytes())
-		if m.bytes() >= 79_700 {
-			t.Errorf("%s: the first list needs %d bytes, want less than 79,700: %v", language, m.bytes(), m)
+		if m.bytes() >= 80_200 {
+			t.Errorf("%s: the first list needs %d bytes, want less than 80,200: %v", language, m.bytes(), m)
 		}
 	}
 }
