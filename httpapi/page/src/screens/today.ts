@@ -17,7 +17,7 @@ import { lacksCopy } from "../data/sync.ts";
 import { addField } from "../ui/add_field.ts";
 import { avatars } from "../ui/avatar.ts";
 import { isPhone, todayCards } from "../ui/dock.ts";
-import { isOffline } from "../ui/offline_strip.ts";
+import { unlessOffline } from "../ui/offline_strip.ts";
 import type { RowItem } from "../ui/row.ts";
 import { fold, type ScreenSpec, scroller, section } from "../ui/screen.ts";
 import { toast } from "../ui/toast.ts";
@@ -36,7 +36,6 @@ const asRow = (e: Entry): RowItem => ({ e, withList: true, byTime: due(e).day ==
 function allDone(hasDue: () => boolean, hasDone: () => boolean): HTMLElement {
   const tomorrow = computed(() => countOpen((byDay().get(addDays(today(), 1)) ?? []).filter(isMine)));
   const heading = (): string => {
-    if (isOffline()) return text.nothingHere;
     if (!signedInAs()) return text.nothingLeft;
     return hasDone() ? text.nothingLeftForYou : text.nothingDue;
   };
@@ -52,7 +51,7 @@ function allDone(hasDue: () => boolean, hasDone: () => boolean): HTMLElement {
     "div",
     { class: "empty all-done", hidden: () => hasDue() || lacksPlanned() || lacksCopy() },
     h("p", { class: "first-screen", hidden: () => !isNew() }, mark, h("b", {}, "todod"), t.firstToDo),
-    h("strong", { hidden: isNew }, icon("tick"), heading),
+    h("strong", { hidden: isNew }, icon("tick"), () => unlessOffline(heading())),
     next,
   );
 }

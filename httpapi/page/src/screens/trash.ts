@@ -20,8 +20,6 @@ import { t } from "../base/messages.ts";
 import type { Entry, List } from "../base/types.ts";
 import { eachRemovable } from "./removable_rows.ts";
 
-const queueTexts = TEXTS("queue");
-
 interface Trashed extends Entry {
   deleted: string;
   with?: number; // set on a subtask that is restored together with its parent
@@ -96,6 +94,6 @@ export function screen(): ScreenSpec {
   rows.append(h("p", { class: "trash-older", hidden: () => !hasOlder() || isOffline() }, older));
   rows.append(valuesButton(withValues, trash));
   const hasAll = (): boolean => trash() !== undefined && !hasOlder();
-  rows.append(emptyState(() => hasAll() || !isOffline(), () => queueTexts.trashOffline));
+  rows.append(emptyState(() => hasAll() || !isOffline(), () => text.offline));
   return { title: () => t.Trash, note: () => (days() ? text.kept(days()) : ""), back: "/lists", rows, order: () => [] };
 }
