@@ -35,12 +35,12 @@ func TestFilterFollowsTheState(t *testing.T) {
 	b.waitText(".add .preview", "the filter found last")
 	b.saveAtBothWidths("last-answer")
 
-	b.retype(".add input", "#money")
+	b.retype(".add input", "#money | p1") // tags alone would be found on the device
 	b.waitRows()
 	b.waitText(".add .preview", "No connection.")
 	b.setOffline(false)
 	b.waitRows("Rent")
-	b.waitValue(".add input", "#money")
+	b.waitValue(".add input", "#money | p1")
 
 	// The node keeps its day, so only the request shows that the page has asked again.
 	b.idle()
@@ -55,13 +55,13 @@ func TestUnopenedFilterHasRowsOffline(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
 	add(t, node, "home", "Stamps #errand")
-	call(t, node, "PATCH", "/v1/preferences", object{"filters": []object{{"name": "Out", "filter": "#errand"}}})
+	call(t, node, "PATCH", "/v1/preferences", object{"filters": []object{{"name": "Out", "filter": "#errand|p1"}}})
 	b := open(t, node, "/docs").asPhone()
 	b.visit("/list/home")
 	b.wait(readStoreJS("picture") + `.then((all) => all.some((one) => !one.last && one.entries?.length === 1 && !one.entries[0].title))`)
 	b.wait(snapshotHasJS(1))
 	b.setOffline(true)
-	b.followLink("/filter?f=%23errand")
+	b.followLink("/filter?f=%23errand%7Cp1")
 	b.waitText(".add .preview", "the filter found last")
 	b.waitRows("Stamps")
 }

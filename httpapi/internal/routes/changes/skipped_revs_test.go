@@ -2,6 +2,7 @@ package changes
 
 import (
 	"fmt"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -41,8 +42,15 @@ func TestFeedBeginsBeforeSkippedRevs(t *testing.T) {
 	w.Add("bob", "after", "")
 	next := w.Events("/v1/events?since=0", "")
 	for _, rev := range []uint64{1, end + 1} {
-		if got, want := next()[0], fmt.Sprint("id: 7.", rev); got != want {
-			t.Fatalf("got %q, want %q", got, want)
+		got := next()
+		for got[0] == ": still here" { // a heartbeat may come between the events, but never pass one
+			if id, _ := strconv.ParseUint(strings.TrimPrefix(got[1], "id: 7."), 10, 64); id >= rev {
+				t.Fatalf("the heartbeat %q came before the event of rev %d", got, rev)
+			}
+			got = next()
+		}
+		if want := fmt.Sprint("id: 7.", rev); got[0] != want {
+			t.Fatalf("got %q, want %q", got[0], want)
 		}
 	}
 
