@@ -48,7 +48,11 @@ const keepAddingJS = `(() => {
 	let n = 0;
 	const field = document.querySelector(".add input");
 	window.added = () => n;
-	window.timer = setInterval(() => { field.value = "Number " + ++n; field.form.requestSubmit() }, 50);
+	window.timer = setInterval(() => {
+		field.value = "Number " + ++n;
+		field.dispatchEvent(new Event("input"));
+		field.form.requestSubmit();
+	}, 50);
 })()`
 
 // failOver has a page add to-dos while its node fails. It returns all titles, and how many ms the longest write took.

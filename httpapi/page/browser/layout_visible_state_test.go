@@ -46,6 +46,8 @@ func TestAlwaysAddToAList(t *testing.T) {
 	private, shared := []string{"Packing", "· only you"}, []string{"home", "· shared"}
 	waitChip := func(path string, want []string) {
 		t.Helper()
+		// A half-typed line would return with its list.
+		ann.eval(`((field) => field && (field.value = "", field.dispatchEvent(new Event("input"))))(` + query(addInput) + `)`)
 		ann.visit(path)
 		ann.click(addInput)
 		ann.write("x")
