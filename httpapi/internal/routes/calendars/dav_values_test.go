@@ -49,3 +49,13 @@ func TestListOfValuesKeepsItsAddress(t *testing.T) {
 	w.Do("PUT", "/v1/lists/app/values/k", "v").Want(http.StatusCreated, "")
 	w.Do("MKCALENDAR", "/dav/me/app/", "").Want(http.StatusMethodNotAllowed, "").Contains("list of values")
 }
+
+// A list that a calendar app has made stays a calendar, also if a program's lock or value is its first entry.
+func TestNewCalendarStaysOnPhones(t *testing.T) {
+	w := apitest.NewWorld(t)
+	for list, query := range map[string]string{"errands": "?ttl=60", "chores": ""} {
+		w.Do("MKCALENDAR", "/dav/me/"+list+"/", "").Want(http.StatusCreated, "")
+		w.Do("PUT", "/v1/lists/"+list+"/values/job"+query, "v", "If-None-Match: *").Want(http.StatusCreated, "")
+		w.Do("PROPFIND", "/dav/me/"+list+"/", "", "Depth: 0").Want(http.StatusMultiStatus, "")
+	}
+}
