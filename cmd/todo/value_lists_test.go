@@ -153,9 +153,12 @@ func TestRmSaysThatAKeyIsGonePermanently(t *testing.T) {
 
 func TestRenameIsNoMissingKey(t *testing.T) {
 	h := newHousehold(t, "put app k v", "list app --rename billing")
-	for _, line := range []string{"get app k", "get app --prefix k", "put app k v", "rm app --prefix k", "lock app job -- true"} {
-		if output, code := h.try(line); code != 4 || !strings.Contains(output, `is called "billing" now`) {
-			t.Errorf("todo %s exits with %d and %q, want 4 and the new name", line, code, output)
+	for line, want := range map[string]int{
+		"get app k": 4, "get app --prefix k": 4, "put app k v": 4, "rm app --prefix k": 4,
+		"lock app job -- true": 1, "put app k v --if-missing": 1, // here 4 would mean that somebody else was first
+	} {
+		if output, code := h.try(line); code != want || !strings.Contains(output, `is called "billing" now`) {
+			t.Errorf("todo %s exits with %d and %q, want %d and the new name", line, code, output, want)
 		}
 	}
 	if output, _ := h.try("rm app key:k"); !strings.Contains(output, `is called "billing" now`) {
