@@ -67,10 +67,22 @@ func TestAddWithADefaultListKnowsSharedLists(t *testing.T) {
 	eve := ann.invite("ann", "eve")
 	ann.script("add shop tea", "share shop eve", "add secret plan")
 	eve.env["TODO_LIST"] = "home"
-	eve.want("add shop 'oat milk'", nil, 0, "added ann/shop 2: oat milk")
-	eve.want("add shop jam --yes", nil, 2, "-l ann/shop")
+	eve.want("add shop 'oat milk'", enter, 0, "added ann/shop 2: oat milk")
 	eve.want("add secret santa", nil, 0, "added home 1: secret santa")
 	eve.want("TODO_LIST=shop add shop for shoes", nil, 0, "added ann/shop 3: shop for shoes")
+
+	// Whoever shares a list neither receives the lines of a script, nor stops them.
+	for line, want := range map[string]string{
+		"add shop 'for a ring'":               "added home",
+		"add shop for flowers":                "added home",
+		"add ann/shop 'rye bread'":            "added ann/shop",
+		"TODO_LIST=shop add shop 'green tea'": "added ann/shop",
+	} {
+		if output := eve.script(line); !strings.Contains(output, want) {
+			t.Errorf("in a script, todo %s says %q, want %q", line, output, want)
+		}
+	}
+	eve.want("add shop jam --yes", nil, 0, "added home", "-l ann/shop")
 }
 
 func TestKeptLineNamesItsListByTheSameRule(t *testing.T) {

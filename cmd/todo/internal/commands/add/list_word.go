@@ -18,6 +18,7 @@ import (
 //
 // The first word is the list if it names a list of to-dos, and one quoted title with a space follows. Before other words,
 // the default list's name begins the title. Another list's name may be either, so a person is asked and a script is refused.
+// Anybody can share a list of any name, so the short name of a share never redirects a line unasked.
 func splitBesideDefault(
 	ctx context.Context, a *app.App, c *api.Client, cmd *cobra.Command,
 	defaultList string, words []string, parsed int, mayAsk bool,
@@ -38,7 +39,14 @@ func splitBesideDefault(
 	}
 
 	hasQuotedTitle := len(words) == 2 && len(strings.Fields(words[1])) > 1
+	isShortShare := !namesDefault && strings.Contains(asList.list, "/") && !strings.Contains(words[0], "/")
 	switch {
+	case isShortShare && mayAsk:
+		return askAboutFirstWord(cmd, asList, asTitle)
+	case isShortShare:
+		terminal.PrintHint(cmd, "todo: %q begins the title; to add to that shared list, write -l %s in its place",
+			words[0], terminal.ShellWord(asList.list))
+		return asTitle, nil
 	case hasQuotedTitle:
 		return asList, nil
 	case namesDefault:
