@@ -51,7 +51,7 @@ function allDone(hasDue: () => boolean, hasDone: () => boolean): HTMLElement {
     "div",
     { class: "empty all-done", hidden: () => hasDue() || lacksPlanned() || lacksCopy() },
     h("p", { class: "first-screen", hidden: () => !isNew() }, mark, h("b", {}, "todod"), t.firstToDo),
-    h("strong", { hidden: isNew }, icon("tick"), () => unlessOffline(heading())),
+    h("strong", { hidden: isNew }, icon("tick"), () => (hasDone() ? heading() : unlessOffline(heading()))),
     next,
   );
 }
