@@ -37,11 +37,12 @@ func (t *Transport) askAhead(term uint64, servers []raft.Server) {
 	req := raft.RequestVoteRequest{
 		RPCHeader:          raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: self, Addr: self},
 		Term:               term,
-		Candidate:          self,
 		LastLogIndex:       last.Index,
 		LastLogTerm:        last.Term,
 		LeadershipTransfer: isTransfer,
 	}
+	//lint:ignore SA1019 Raft sets this field too, and the two requests must be equal.
+	req.Candidate = self
 
 	for _, voter := range servers {
 		if voter.Suffrage != raft.Voter || voter.Address == t.LocalAddr() {
