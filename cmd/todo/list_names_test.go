@@ -71,7 +71,7 @@ func TestAddWithADefaultListKnowsSharedLists(t *testing.T) {
 	eve.want("add secret santa", nil, 0, "added home 1: secret santa")
 	eve.want("TODO_LIST=shop add shop for shoes", nil, 0, "added ann/shop 3: shop for shoes")
 
-	// Whoever shares a list neither receives the lines of a script, nor stops them.
+	// In a script, the short name of a shared list stays in the title.
 	for line, want := range map[string]string{
 		"add shop 'for a ring'":               "added home",
 		"add shop for flowers":                "added home",
