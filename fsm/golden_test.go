@@ -230,7 +230,7 @@ var goldenSteps = []func(n *node){
 	goldenSkippedRevs, goldenBriefRecords, goldenPurgingDelete,
 	goldenValueLists, goldenVersion10,
 	goldenListKinds,
-	goldenPasswords, goldenReturns,
+	goldenPasswords, goldenReturns, goldenReplacedPreferences,
 }
 
 // goldenHistory applies a command of every type and version that this release proposes.

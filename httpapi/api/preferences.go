@@ -47,6 +47,11 @@ type PreferencesPatch struct {
 	NewsSeen      *string `json:"news_seen,omitempty"`
 	Language      *string `json:"language,omitempty"`
 	TargetsLost   *bool   `json:"targets_lost,omitempty"` // false records that the person has been told
+
+	// IfLists and IfFilters are the values that the caller has read. The patch fails with CodePrecondition if the stored one
+	// is another. It must change that preference, and no other.
+	IfLists   *[]string      `json:"if_lists,omitempty"`
+	IfFilters *[]NamedFilter `json:"if_filters,omitempty"`
 }
 
 // SetDefaultReminder sets the preference DefaultRemind.

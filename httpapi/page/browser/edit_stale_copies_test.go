@@ -39,6 +39,14 @@ func TestStaleSettingsOverwriteNothing(t *testing.T) {
 		b.keepFilter("overdue", "Late")
 		waitFor(t, "[map[filter:p1 name:Urgent] map[filter:overdue name:Late]]", storedField(t, node, "/v1/preferences", "filters"))
 	})
+	b.step(t, "filters that are saved between the read and the write", func(t *testing.T) {
+		b.followLink("/filter?f=p2")
+		b.press("Keep this filter")
+		release := b.holdReply("/v1/preferences", func() { b.retype("dialog input", "Soon") })
+		call(t, node, "PATCH", "/v1/preferences", object{"filters": []object{{"name": "Calls", "filter": "#call"}}})
+		release()
+		waitFor(t, "[map[filter:#call name:Calls] map[filter:p2 name:Soon]]", storedField(t, node, "/v1/preferences", "filters"))
+	})
 	b.step(t, "order of lists", func(t *testing.T) {
 		defer b.closeSheets()
 		b.followLink("/list/a")

@@ -26,7 +26,6 @@ func importFilters(req *web.Request, cfg *importer.Config, report *api.ImportRep
 		return filtersLeftOut(err)
 	}
 	saved := accounts.WirePreferences(view.View).Filters
-	view.Close()
 
 	all := saved
 	var names []string
@@ -36,6 +35,10 @@ func importFilters(req *web.Request, cfg *importer.Config, report *api.ImportRep
 			names = append(names, f.Name)
 		}
 	}
+	change, err := accounts.FiltersPreference(all)
+	command := view.IfUnchanged(change)
+	view.Close()
+
 	if names == nil {
 		return ""
 	}
@@ -44,9 +47,8 @@ func importFilters(req *web.Request, cfg *importer.Config, report *api.ImportRep
 		return fmt.Sprintf("these saved filters stay deleted: %.200q", strings.Join(names, ", "))
 	}
 
-	change, err := accounts.FiltersPreference(all)
 	if err == nil && !cfg.DryRun {
-		_, err = req.ChangeAccounts(change, req.Principal)
+		_, err = req.ChangeAccounts(command, req.Principal)
 	}
 	if err != nil {
 		return filtersLeftOut(err)
