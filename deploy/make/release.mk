@@ -93,7 +93,7 @@ pictures: ## take the pictures of the web page again
 
 # The golden files of a release never change: they stand for it in the tests of all later ones. Add to RELEASED at a release.
 override RELEASED = v0 v1 v2 v3 v4 v5 v6 v7 v8 v9 v10 v11
-RELEASE ?= v12
+RELEASE ?= v11
 golden: ## make the golden files of the unreleased format, which pin its log, replica and backup
 	$(if $(filter-out $(RELEASED),$(RELEASE)),,$(error format $(RELEASE) is released, so its golden files never change: add a new version))
 	rm -rf fsm/testdata/golden/$(RELEASE)
