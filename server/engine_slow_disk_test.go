@@ -15,28 +15,38 @@ import (
 
 	"todod/server/datadir/diskmeter"
 	"todod/server/internal/tick"
+	"todod/server/raft/consensus"
 )
 
 // The leader crashes while some disks are slow, and one election must suffice. An election takes 12 syncs at most, and
 // the first write a few more. A second election would exceed the limit.
 func TestElectionOnSlowDisks(t *testing.T) {
-	const syncTime, limit = 400 * time.Millisecond, 9 * time.Second
 	for _, slow := range []string{"n2", "n3", "n1 n2 n3"} {
-		t.Run(slow, func(t *testing.T) {
-			withCluster(t, 3, func(t *testing.T, s *sim) {
-				s.setSyncTime(syncTime, strings.Fields(slow)...)
-				for range 3 { // each node measures its disk, and tells the others
-					s.mustAddEntries("n2", 1)
-					time.Sleep(2 * pingEvery)
-				}
-
-				s.crash("n1")
-				if took := s.awaitWrite("n2"); took > limit {
-					t.Errorf("the first write took %s, want at most %s", took, limit)
-				}
-			})
-		})
+		t.Run(slow, func(t *testing.T) { wantFailoverWithin(t, 9*time.Second, 400*time.Millisecond, slow) })
 	}
+}
+
+// The only other voter needs longer to store its vote than the longest usual timeout of the candidate.
+// The failover waits for five syncs, and the limit allows as many again.
+func TestElectionOutlastsTheUsualTimeout(t *testing.T) {
+	const syncTime = 2*consensus.ElectionTimeout + 100*time.Millisecond
+	wantFailoverWithin(t, 10*syncTime, syncTime, "n3")
+}
+
+// wantFailoverWithin crashes the leader n1 while the disks of the nodes in slow need syncTime, and times the next write.
+func wantFailoverWithin(t *testing.T, limit, syncTime time.Duration, slow string) {
+	withCluster(t, 3, func(t *testing.T, s *sim) {
+		s.setSyncTime(syncTime, strings.Fields(slow)...)
+		for range 3 { // each node measures its disk, and tells the others
+			s.mustAddEntries("n2", 1)
+			time.Sleep(2 * pingEvery)
+		}
+
+		s.crash("n1")
+		if took := s.awaitWrite("n2"); took > limit {
+			t.Errorf("the first write took %s, want at most %s", took, limit)
+		}
+	})
 }
 
 // One long stall says nothing about the next write, so it must leave the timers of a fast disk as they are.
