@@ -32,6 +32,8 @@ func (d *day) pageAndReminders() {
 	d.ok(d.c.SetNewsSeen(d.t.Context(), time.Now()))
 	d.send(200, "PATCH", "/v1/preferences", `{"first_tz":"UTC"}`)
 	d.send(200, "PATCH", "/v1/preferences", fmt.Sprintf(`{"lists":[%q],"filters":[{"name":"Calls","filter":"!done"}],"remind_at":"08:00","tz":"","default_remind":"","summary_at":"07:00"}`, list))
+	d.send(200, "PATCH", "/v1/preferences", fmt.Sprintf(`{"lists":[%q],"if_lists":[%[1]q]}`, list))
+	d.send(412, "PATCH", "/v1/preferences", `{"filters":[],"if_filters":[{"name":"Calls","filter":"done"}]}`)
 	d.send(204, "PUT", d.path("evening", "/mute"), "")
 	d.send(204, "DELETE", d.path("evening", "/mute"), "")
 

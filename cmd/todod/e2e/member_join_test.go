@@ -2,6 +2,7 @@ package e2e_test
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -247,7 +248,11 @@ func TestE2EForeignNodeAtAMembersAddress_Race_Slow(t *testing.T) {
 	stranger.terminate()
 	stranger.Raft, stranger.HTTP = gone.Raft, gone.HTTP
 	stranger.start()
-	waitReady(t, stranger)
+	stranger.wantTitles("theirs", []string{"one"})
+	waitFor(t, "the health check to report the calls of our cluster", func() error {
+		answer, err := stranger.get("/readyz")
+		return errors.Join(err, containsText(answer.body, "has become a second cluster"))
+	})
 
 	rest := ours.others(gone)
 	for i := range 50 {
