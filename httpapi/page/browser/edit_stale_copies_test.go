@@ -1,6 +1,7 @@
 package browser_test
 
 import (
+	"bytes"
 	"fmt"
 	"io"
 	"net/http"
@@ -181,4 +182,26 @@ func TestOpenDialogsFollow(t *testing.T) {
 		ann.waitText(".handover", "Tom has used the link.")
 		ann.saveInAllLooks("used")
 	})
+}
+
+// The proxy answers as a cluster whose version is held at 10.
+func TestFilterIsSavedWithoutConditions(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	m := newMeter(t, node)
+	m.answer(func(w http.ResponseWriter, r *http.Request) bool {
+		body, _ := io.ReadAll(r.Body)
+		r.Body = io.NopCloser(bytes.NewReader(body))
+		conditional := bytes.Contains(body, []byte("if_filters"))
+		if conditional {
+			w.Header().Set("Content-Type", "application/problem+json")
+			w.WriteHeader(http.StatusConflict)
+			fmt.Fprint(w, `{"status":409,"code":"version","outcome":"not_applied"}`)
+		}
+		return conditional
+	})
+
+	b := openIn(t, browser, m.URL, "/")
+	b.keepFilter("overdue", "Late")
+	waitFor(t, "[map[filter:overdue name:Late]]", storedField(t, node, "/v1/preferences", "filters"))
 }

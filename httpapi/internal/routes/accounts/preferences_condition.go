@@ -27,11 +27,15 @@ func conditionalChange(req *web.Request, in *api.PreferencesPatch, changes []fsm
 	}
 	defer view.Close()
 
+	command := view.IfUnchanged(changes[0])
+	if _, unconditional := command.(fsm.Preference); unconditional {
+		return nil, problem.New(api.CodeVersion, "a condition needs version 11 of the cluster: leave it out, or finish the upgrade")
+	}
 	stored := WirePreferences(view.View)
 	if differs(in.IfLists, stored.Lists) || differs(in.IfFilters, stored.Filters) {
 		return nil, problem.Refusal(fsm.PreferenceChanged)
 	}
-	return view.IfUnchanged(changes[0]), nil
+	return command, nil
 }
 
 // differs reports whether there is a condition, and the stored value is another.
