@@ -117,6 +117,7 @@ func TestImageWithoutALogExitsUnderAnOlderLeader(t *testing.T) {
 }
 
 func TestJoinCommandOfTheLatestRelease(t *testing.T) {
+	skipWithout(t, latest)
 	t.Parallel()
 	p, member := newPerson(t), start(t, current, 1)[0]
 	p.call(member, "POST", "/v1/lists/home/entries", `{"title":"Milk"}`)
