@@ -47,7 +47,7 @@ func main() {
 	flag.Uint64Var(&opt.seed, "seed", 0, "seed of the schedule; 0 for a random one")
 	flag.IntVar(&opt.faults, "faults", 0, "number of faults; 0 for as many as fit into the time")
 	flag.DurationVar(&opt.most, "for", 200*time.Second, "how long")
-	// The lists grow until the end of a part. After 100 faults, a snapshot can take longer than verdictTimeout.
+	// The lists grow until the end of a part. After 100 faults, a snapshot can take half a minute.
 	flag.IntVar(&opt.part, "part", 50, "check everything after this many faults")
 	flag.IntVar(&opt.nodes, "nodes", 3, "nodes at the start")
 	flag.IntVar(&opt.clients, "clients", 64, "clients")

@@ -158,15 +158,19 @@ func (r *run) await(what string, is func() error) {
 // repaired node may need a snapshot right after its download.
 const repairRate = 3 << 20
 
-// timeoutContext ends after waitTimeout, or after the time for a repair once the replicas have grown large.
-func (r *run) timeoutContext() (context.Context, context.CancelFunc) {
-	timeout := waitTimeout
+// repairTime returns how long a node may take to receive the largest replica.
+func (r *run) repairTime() (longest time.Duration) {
 	for _, n := range r.members() {
 		if replica, err := os.Stat(n.file(replicaFile)); err == nil {
-			timeout = max(timeout, time.Duration(replica.Size()/repairRate)*time.Second)
+			longest = max(longest, time.Duration(replica.Size()/repairRate)*time.Second)
 		}
 	}
-	return context.WithTimeout(r.ctx, timeout)
+	return longest
+}
+
+// timeoutContext ends after waitTimeout, or after the time for a repair once the replicas have grown large.
+func (r *run) timeoutContext() (context.Context, context.CancelFunc) {
+	return context.WithTimeout(r.ctx, max(waitTimeout, r.repairTime()))
 }
 
 // sleep waits, or returns early when the run ends.

@@ -39,7 +39,7 @@ type nodeView struct {
 // judgeVerdict waits until all members but the broken ones serve, and 'todod status' tells the truth about that at each node.
 // All members are voters.
 func (r *run) judgeVerdict(broken ...*node) {
-	ctx, cancel := context.WithTimeout(r.ctx, verdictTimeout)
+	ctx, cancel := context.WithTimeout(r.ctx, max(verdictTimeout, r.repairTime())) // a node may first need a snapshot
 	defer cancel()
 	err := localnode.Until(ctx, func() error {
 		views := r.viewNodes()
