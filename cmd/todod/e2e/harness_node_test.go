@@ -196,3 +196,11 @@ func wantCommand(t *testing.T, code int, args ...string) string {
 	}
 	return out
 }
+
+// startSole starts a node that is a cluster of its own.
+func startSole(t *testing.T, id string) *node {
+	n := newNode(t, id)
+	n.start()
+	waitReady(t, n)
+	return n
+}

@@ -39,13 +39,6 @@ func adviseHealthyNodes(t *testing.T) {
 	t.Run("first join", adviseFirstJoin)
 }
 
-func startSole(t *testing.T, id string) *node {
-	n := newNode(t, id)
-	n.start()
-	waitReady(t, n)
-	return n
-}
-
 func adviseTwice(t *testing.T) {
 	g := newGroup(t, 2)
 	n1, n2, n3 := g.nodes[0], g.nodes[1], startSole(t, "n3")
